@@ -8,6 +8,7 @@ import { delimiter, dirname, join, resolve } from 'node:path';
 import { cacheDir } from './cache';
 import { freePort } from './free-port';
 import { JavaTools } from './java-tools';
+import { findMaven } from './maven';
 import { temporaryDir } from './ottla';
 import { isInstalled, type RunOptions, requireSuccess, runOrThrow, Server } from './process';
 
@@ -95,20 +96,24 @@ async function createArchives(): Promise<void> {
 export const missingExtraJars = (): Promise<string | undefined> =>
   missingJars(extra, [['org.apache.kafka', 'kafka-streams', KAFKA_VERSION]]);
 
-/** Group, name and version of each. */
+/** Group, name, version and optionally the classifier of each. */
 type Artifacts = readonly (readonly string[])[];
 
 /**
  * Downloads the artifacts and what they need into `libs` in the directory, unless they are there.
+ * Leaves out the dependencies with the `excluded` names.
  */
-export async function missingJars(dir: string, artifacts: Artifacts): Promise<string | undefined> {
+export async function missingJars(
+  dir: string,
+  artifacts: Artifacts,
+  excluded: readonly string[] = [],
+): Promise<string | undefined> {
   if (existsSync(join(dir, 'complete'))) return undefined;
-  if (!(await isInstalled('mvn'))) return 'Maven is not installed';
   mkdirSync(dir, { recursive: true });
-  writeFileSync(join(dir, 'pom.xml'), pom(artifacts));
+  writeFileSync(join(dir, 'pom.xml'), pom(artifacts, excluded));
   try {
     const args = ['-q', '-B', 'dependency:copy-dependencies', '-DoutputDirectory=libs'];
-    await runOrThrow('mvn', args, { cwd: dir, timeoutMs: 600_000 });
+    await runOrThrow(await findMaven(), args, { cwd: dir, timeoutMs: 600_000 });
   } catch (error) {
     const reason = error instanceof Error ? error.message.split('\n')[0] : String(error);
     return `${artifacts[0]?.[1]} could not be fetched: ${reason}`;
@@ -299,11 +304,15 @@ export function javaArguments(
   ];
 }
 
-function pom(artifacts: Artifacts): string {
+function pom(artifacts: Artifacts, excluded: readonly string[]): string {
+  const exclusions = excluded.map(
+    (name) => `<exclusion><groupId>*</groupId><artifactId>${name}</artifactId></exclusion>`,
+  );
   const dependencies = artifacts.map(
-    ([group, artifact, version]) =>
+    ([group, artifact, version, classifier = '']) =>
       `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId>` +
-      `<version>${version}</version></dependency>`,
+      `<version>${version}</version><classifier>${classifier}</classifier>` +
+      `<exclusions>${exclusions.join('')}</exclusions></dependency>`,
   );
   return (
     '<project xmlns="http://maven.apache.org/POM/4.0.0"><modelVersion>4.0.0</modelVersion>' +
