@@ -9,6 +9,7 @@ import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { suites as differences } from './apache-kafka/differences/suite';
 import { suite as facts } from './apache-kafka/facts/suite';
+import { suite as apacheKafka } from './apache-kafka/integration-tests/suite';
 import { suite as shareState } from './apache-kafka/kafka-log-dirs/share-state';
 import { suites as kafkaDirs } from './apache-kafka/kafka-log-dirs/suite';
 import { suite as mixed } from './apache-kafka/mixed/suite';
@@ -64,6 +65,7 @@ import { suite as registryProtoc } from './tools/registry/protobuf';
 import { suites as serializers } from './tools/registry/serializers';
 
 const SUITES: readonly AnySuite[] = [
+  apacheKafka,
   ...api,
   clients,
   cluster,
@@ -126,7 +128,8 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
   SUITE         one of: ${SCHEDULE.map(({ name }) => name).join(', ')}
   --all         also runs the long suites and tests, and skips a SUITE whose tools are missing
   --short       with SUITE: leaves out long tests, and skips a suite whose tools are missing
-  --reference   runs only the suites that check our scenarios against Apache Kafka alone
+  --reference   runs only the suites that check our scenarios against Apache Kafka alone;
+                with the SUITE apache-kafka: runs Kafka's own tests on Kafka
   --load        runs only the suites with this load in schedule.js: ${LOADS.join(', ')}
   --prepare     downloads and builds what the suites need, and runs no test
   --list        prints all suites and tests, and marks the long ones
@@ -202,6 +205,7 @@ function parse(args: readonly string[]): Command | 'list' | undefined {
       seed: numberOf('seed', values.seed ?? values.sample ?? `${randomInt(1, 1_000_000)}`),
       sampleSeed: values.sample,
       includesLong: values.all || values.reference || areNamed || values['write-docs'],
+      isReference: values.reference,
       writesDocs: values['write-docs'],
     },
   };

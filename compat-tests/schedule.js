@@ -67,6 +67,7 @@ const ROWS = [
   ['kafka-log-dirs-and-back', 'all', 'computes', 67, 37],
   ['share-state', 'all', 'computes', 33, 19],
 
+  ['apache-kafka', 'all', 'alone', 240, 420],
   ['moving-clusters', 'all', 'alone', 116, 171],
 
   ['kafkajs', 'all', 'timed', 232, 162],

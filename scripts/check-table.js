@@ -71,6 +71,7 @@ module.exports = {
   // These suites run with their long tests too, and fail if their tools are missing.
   'compat-tests/apache-kafka/differences/': 'differences differences-kafka',
   'compat-tests/apache-kafka/facts/': 'facts',
+  'compat-tests/apache-kafka/integration-tests/': 'test/compat apache-kafka',
   'compat-tests/apache-kafka/kafka-log-dirs/': 'kafka-log-dirs kafka-log-dirs-and-back share-state',
   'compat-tests/apache-kafka/mixed/': 'mixed',
   'compat-tests/apache-kafka/moving/': 'moving moving-clusters',

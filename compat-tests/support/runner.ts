@@ -72,6 +72,7 @@ class Run {
   /** How many tests were left out because they are long. */
   longTests = 0;
   isInterrupted = false;
+  #uncounted = 0;
 
   constructor(
     private readonly command: Command,
@@ -79,7 +80,7 @@ class Run {
   ) {}
 
   get count(): number {
-    return this.counts.passed + this.counts.failed + this.counts.skipped;
+    return this.counts.passed + this.counts.failed + this.counts.skipped + this.#uncounted;
   }
 
   /** The suite with only the tests that are to run; nothing if there are none. */
@@ -123,8 +124,9 @@ class Run {
       counts.skipped += skipped;
       this.say(`${suite.name}: ${skipped} skipped, since ${reason}`);
     } else if ('runTests' in suite) {
-      const { passed, failed, skipped, isInterrupted = false } = await suite.runTests(options);
-      this.isInterrupted = isInterrupted;
+      const { passed, failed, skipped, uncounted, isInterrupted } = await suite.runTests(options);
+      this.isInterrupted = isInterrupted ?? false;
+      this.#uncounted += uncounted ?? 0;
       counts.passed += passed;
       counts.failed += failed;
       counts.skipped += skipped;

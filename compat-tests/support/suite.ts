@@ -45,8 +45,14 @@ export interface ClientTestsSuite {
   readonly tests?: readonly Pick<Case<[]>, 'name' | 'isLong'>[];
   /** Why it cannot run on this machine; undefined if it can. */
   missing(options: SuiteOptions): Promise<string | undefined>;
-  /** After `isInterrupted`, which means that the user wants to stop, no other suite runs. */
-  runTests(options: SuiteOptions): Promise<Counts & { readonly isInterrupted?: boolean }>;
+  runTests(options: SuiteOptions): Promise<SuiteResult>;
+}
+
+interface SuiteResult extends Counts {
+  /** How many tests ran without being in any count, such as known failures. */
+  readonly uncounted?: number;
+  /** The user wants to stop, so no other suite runs. */
+  readonly isInterrupted?: boolean;
 }
 
 /** What `npm run compat` accepts besides the names of suites. */
@@ -67,6 +73,8 @@ export interface SuiteOptions {
   readonly sampleSeed: string | undefined;
   /** False if the run has to be short. A suite may then leave out its longest tests. */
   readonly includesLong: boolean;
+  /** Runs Kafka's own tests on Apache Kafka instead of ottla. */
+  readonly isReference: boolean;
   /** Whether to write the results into docs/reference/differences.md. */
   readonly writesDocs: boolean;
 }

@@ -50,6 +50,7 @@ describe('npm run compat', () => {
       usesOauth: false,
       rounds: 1,
       writesDocs: false,
+      isReference: false,
       runs: undefined,
       seed: 1,
       sampleSeed,
@@ -73,6 +74,11 @@ describe('npm run compat', () => {
     expect(await run([good, empty], false, 'typo')).toMatchObject(counts(0, 1, 0));
     expect(await run([good, empty, suite('b')], true, 'good')).toMatchObject(counts(1, 2, 0));
     expect(await run([good, empty, suite('b')], false, 'good')).toMatchObject(counts(1, 0, 0));
+  });
+
+  test('counts nothing if only a known failure matches', async () => {
+    const known = ofClient(async () => ({ ...counts(0, 0, 0), uncounted: 1 }));
+    expect(await run([known], true)).toMatchObject(counts(0, 0, 0));
   });
 
   test('fails a test that hangs, and runs the next one', async () => {
