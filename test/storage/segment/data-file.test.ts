@@ -1,8 +1,13 @@
 /** The `.log` file of a segment: failed appends, slices, and the limit on open files. */
 import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import { OpenFiles } from '../../../src/storage/files/open-files';
-import { DataFile, type FileSlice } from '../../../src/storage/segment/data-file';
+import { DataFile, type FileSlice, takeBytes } from '../../../src/storage/segment/data-file';
 import { ReadBuffer } from '../../../src/storage/segment/read-buffer';
+import {
+  type BackgroundWriteMode,
+  BackgroundWrites,
+} from '../../../src/storage/segment/write-queue';
+import { settled } from '../../support/manual-context';
 import { FaultyDisk } from '../faulty-disk';
 
 const bytes = (text: string): Buffer => Buffer.from(text);
@@ -109,4 +114,131 @@ test('a slice moves into a response only if it is in memory and was not truncate
   buffer.fill(file, 0, file.size);
   expect(late.moveInto?.(into, 1)).toBe(false);
   expect(into.toString()).toBe('.old.');
+});
+
+test('segment files take at most half of the descriptors of the process', () => {
+  const disk = new FaultyDisk();
+  disk.descriptorLimit = 4;
+  const openFiles = new OpenFiles(disk, 10);
+  for (const path of ['/a', '/b', '/c']) written(path, openFiles);
+  expect(disk.openHandles).toBe(2);
+});
+
+test('a closed file stays open until its last slice is released, even in a shortage', () => {
+  const disk = new FaultyDisk();
+  const openFiles = new OpenFiles(disk, 10);
+  const file = written('/a', openFiles);
+  const slices = [0, 1].map((position) => file.slice(position, 1, new ReadBuffer()));
+  expect(() => file.slice(1, 2, new ReadBuffer())).toThrow('within its file');
+  file.close();
+  const texts = slices.map((slice) => {
+    openFiles.closeAll();
+    return takeBytes(slice).toString();
+  });
+  expect([texts, disk.openHandles, file.isClosed]).toEqual([['/', 'a'], 0, true]);
+});
+
+test('a truncation first detaches the pages that sockets hold, and ends all slices', () => {
+  const disk = memoryDisk();
+  const handle = disk.open('/a', 'create');
+  const [sendTo, unshare] = [jest.fn(() => 2), jest.fn(() => handle.length())];
+  disk.open = () => Object.assign(handle, { sendTo, unshare });
+  const file = written('/a', new OpenFiles(disk, 10));
+  const slice = file.slice(0, 2, new ReadBuffer());
+  file.truncate(2);
+  expect(slice.file.sendTo?.(7, 0, 2)).toBe(2);
+  file.truncate(1);
+  expect([slice.file.sendTo?.(7, 0, 2), takeBytes(slice).length]).toEqual([0, 0]);
+  expect([sendTo.mock.calls, unshare.mock.calls]).toEqual([[[7, 0, 2]], [[1]]]);
+  expect(unshare).toHaveReturnedWith(2);
+});
+
+test('creating, appending and truncating each need a sync that starts after them', async () => {
+  const disk = new FaultyDisk();
+  const file = DataFile.create('/a', new OpenFiles(disk, 10));
+  const running = file.sync();
+  void file.append(bytes('ab'));
+  await running;
+  await file.sync();
+  file.truncate(1);
+  await file.sync();
+  expect(disk.synced).toHaveLength(3);
+});
+
+describe('while another thread writes', () => {
+  /** The file has `/a`, and the thread is writing `bc`. */
+  async function startWriting(mode: BackgroundWriteMode = 'always') {
+    const disk = new FaultyDisk();
+    disk.prefersBackground = true;
+    const background = new BackgroundWrites(true, mode);
+    const openFiles = new OpenFiles(disk, 10);
+    const file = written('/a', openFiles);
+    const append = (text: string) => file.append(bytes(text), background);
+    void append('bc');
+    await settled();
+    const finishWrite = (): Promise<void> => {
+      disk.backgroundWrites.shift()?.();
+      return settled();
+    };
+    const readText = () => disk.readFile('/a').toString();
+    return { disk, openFiles, background, file, append, finishWrite, readText };
+  }
+
+  test.each<[string, (file: DataFile, length: number) => unknown]>([
+    ['a slice', (file, length) => file.slice(1, length, new ReadBuffer())],
+    ['a read', (file, length) => file.readAt(Buffer.alloc(2), 0, length, 1)],
+  ])('%s completes the file only if it needs the new bytes', async (_, read) => {
+    const { disk, file, append, finishWrite, readText } = await startWriting();
+    void append('d');
+    read(file, 1);
+    expect(readText()).toBe('/a');
+    read(file, 2);
+    expect(readText()).toBe('/abcd');
+    expect(() => file.truncate(0)).toThrow('no other thread');
+    await finishWrite();
+    expect(disk.backgroundWrites).toEqual([]);
+  });
+
+  test.each([
+    ['always', '/abcd'],
+    ['auto', '/abcde'],
+  ] as const)(
+    'in mode %s, the append after a catch-up leaves %s in the file',
+    async (mode, text) => {
+      const { file, append, readText } = await startWriting(mode);
+      void append('d');
+      file.catchUp();
+      void append('e');
+      expect(readText()).toBe(text);
+      file.catchUp();
+      expect(readText()).toBe('/abcde');
+    },
+  );
+
+  test('an append that has no room to wait leaves no hole', async () => {
+    const { background, append, readText } = await startWriting();
+    expect([1, 2].map((length) => background.hasRoom(length, 2 ** 24 - 1))).toEqual([true, false]);
+    jest.spyOn(background.buffers, 'allocatedBytes', 'get').mockReturnValue(2 ** 26 - 1);
+    expect([1, 2].map((length) => background.hasRoom(length))).toEqual([true, false]);
+    expect([append('de'), readText()]).toEqual([undefined, '/abcde']);
+  });
+
+  test('a file with slices that a shortage could not close can be closed afterwards', async () => {
+    const { disk, openFiles, file, finishWrite } = await startWriting();
+    file.slice(0, 2, new ReadBuffer());
+    openFiles.closeAll();
+    await finishWrite();
+    openFiles.closeAll();
+    expect(disk.openHandles).toBe(0);
+  });
+
+  test('closing rejects the waiting appends, and slices stay readable afterwards', async () => {
+    const { file, append, finishWrite, readText } = await startWriting();
+    const slice = file.slice(0, 2, new ReadBuffer());
+    const waiting = append('d');
+    file.close();
+    await expect(waiting).rejects.toThrow('/a is closed');
+    await finishWrite();
+    expect([textOf(slice), readText()]).toEqual(['/a', '/abc']);
+  });
 });

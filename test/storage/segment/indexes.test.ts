@@ -9,12 +9,16 @@ import {
   boundaryAtMost,
   lastTimeEntry,
   OFFSET_ENTRY_BYTES,
+  offsetAfter,
   offsetBefore,
+  positionAfterOffset,
   positionForOffset,
   TIME_ENTRY_BYTES,
   truncateOffsetEntries,
   truncateTimeEntries,
 } from '../../../src/storage/segment/indexes';
+import { FaultyDisk } from '../faulty-disk';
+import { range } from '../support';
 
 const risingPairs = fc
   .array(fc.tuple(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 1, max: 5000 })))
@@ -120,6 +124,18 @@ test('a truncated time index keeps the entries below the offset', () => {
   );
 });
 
+test('lookups distinguish keys below, at and above an entry', () => {
+  const offsets = offsetIndex([{ offset: 5, position: 50 }]);
+  const times = timeIndex([[5, 3]]).index;
+  const keys = [4, 5, 6];
+  expect(keys.map((key) => positionForOffset(offsets, key))).toEqual([0, 50, 50]);
+  expect(keys.map((key) => positionAfterOffset(offsets, key))).toEqual([50, 50, undefined]);
+  expect(keys.map((key) => boundaryAtMost(offsets, 10 * key))).toEqual([0, 50, 50]);
+  expect(keys.map((key) => offsetBefore(times, key))).toEqual([-1, -1, 3]);
+  expect(keys.map((key) => offsetAfter(times, key))).toEqual([3, 3, undefined]);
+  expect(() => addOffsetEntry(offsets, 5, 60)).toThrow('offsets increase');
+});
+
 test('very large timestamps keep their order', () => {
   const index = new MemoryIndexEntries(TIME_ENTRY_BYTES);
   for (const [offset, timestamp] of [0, 1, 2 ** 32, 2 ** 53, 2 ** 62, 2 ** 63].entries()) {
@@ -142,7 +158,7 @@ test.each([2 ** 32 - 1, 2 ** 53, 2 ** 63 - 1024, 2 ** 63])(
 
 describe('the index cache', () => {
   function diskWith(files: Readonly<Record<string, number>>) {
-    const disk = memoryDisk();
+    const disk = new FaultyDisk();
     for (const [path, count] of Object.entries(files)) {
       const pairs = Array.from({ length: count }, (_, at) => ({ offset: at, position: at * 10 }));
       const file = disk.open(path, 'create');
@@ -172,6 +188,30 @@ describe('the index cache', () => {
     expect(cache.entries('/9', OFFSET_ENTRY_BYTES).count).toBe(500);
     expect(cache.entries('/0', OFFSET_ENTRY_BYTES).count).toBe(0);
   });
+
+  test.each([
+    ['small', 100, 4, 0],
+    ['large', 200, 16, 16],
+  ])(
+    'keeps the %s indexes that fit, and closes their files',
+    (_, entries, keptCount, openCount) => {
+      const paths = range(0, 20).map((at) => `/${at}`);
+      const disk = diskWith(Object.fromEntries(paths.map((path) => [path, entries])));
+      const cache = new IndexCache(disk, 8000);
+      for (const path of paths) {
+        cache.entries('/0', OFFSET_ENTRY_BYTES);
+        cache.entries(path, OFFSET_ENTRY_BYTES);
+        expect(cache.has('/0')).toBe(true);
+      }
+      expect(paths.filter((path) => cache.has(path))).toEqual([
+        '/0',
+        ...paths.slice(1 - keptCount),
+      ]);
+      expect(disk.openHandles).toBe(openCount);
+      cache.clear();
+      expect([cache.has('/0'), disk.openHandles]).toEqual([false, 0]);
+    },
+  );
 
   test('searches a very large index in its file', () => {
     const cache = new IndexCache(diskWith({ '/large': 1000 }), 8000);

@@ -1,38 +1,45 @@
-import fc from 'fast-check';
 import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import { OpenFiles } from '../../../src/storage/files/open-files';
 import { DataFile } from '../../../src/storage/segment/data-file';
 import { ReadBuffer } from '../../../src/storage/segment/read-buffer';
 
-const step = fc.record({
-  action: fc.constantFrom('append', 'append', 'truncate', 'fill', 'read', 'read'),
-  isFirstFile: fc.boolean(),
-  position: fc.nat(40_000),
-  length: fc.nat(6000),
+/** The buffer has the bytes from 4096 until `end`. */
+function fillBuffer(end = 20_000) {
+  const openFiles = new OpenFiles(memoryDisk(), 2);
+  const [file, other] = [DataFile.create('/a', openFiles), DataFile.create('/b', openFiles)];
+  const contents = Buffer.alloc(20_000, 'abcdefg');
+  void file.append(contents);
+  const buffer = new ReadBuffer();
+  buffer.fill(file, 5000, end);
+  return { buffer, file, other, contents };
+}
+
+test.each([
+  [20_000, 4095, false],
+  [20_000, 4096, true],
+  [20_000, 12_278, true],
+  [20_000, 12_279, false],
+  [6000, 5990, true],
+  [6000, 5991, false],
+])('a buffer that may read until %i has ten bytes at %i: %s', (end, position, isBuffered) => {
+  const { buffer, file, contents } = fillBuffer(end);
+  const readAt = jest.spyOn(file, 'readAt');
+  const into = Buffer.alloc(11);
+  expect(buffer.read(file, into, 1, 10, position)).toBe(10);
+  expect(into.subarray(1)).toEqual(contents.subarray(position, position + 10));
+  expect(readAt).toHaveBeenCalledTimes(isBuffered ? 0 : 1);
 });
 
-test('the buffer returns what the file contains, while files grow and are truncated', () => {
-  fc.assert(
-    fc.property(fc.array(step, { minLength: 60 }), (steps) => {
-      const openFiles = new OpenFiles(memoryDisk(), 2);
-      const [first, second] = [DataFile.create('/a', openFiles), DataFile.create('/b', openFiles)];
-      const buffer = new ReadBuffer();
-      for (const [index, { action, isFirstFile, position, length }] of steps.entries()) {
-        const file = isFirstFile ? first : second;
-        const at = position % (file.size + 1);
-        if (action === 'append') void file.append(Buffer.alloc(length, `step ${index}`));
-        else if (action === 'truncate') file.truncate(at);
-        else if (action === 'fill') buffer.fill(file, at, file.size);
-        else {
-          const [buffered, direct] = [Buffer.alloc(length), Buffer.alloc(length)];
-          expect(buffer.read(file, buffered, 0, length, at)).toBe(
-            file.readAt(direct, 0, length, at),
-          );
-          expect(buffered.equals(direct)).toBe(true);
-        }
-      }
-    }),
-  );
+test('a block is not used for another file, after a truncation, or after a failed read', () => {
+  const { buffer, file, other } = fillBuffer();
+  expect(buffer.indexOf(other, 5000, 1)).toBe(-1);
+  file.truncate(6000);
+  expect(buffer.indexOf(file, 5000, 1)).toBe(-1);
+  buffer.fill(file, 5000, file.size);
+  expect(buffer.indexOf(file, 5000, 1)).not.toBe(-1);
+  file.close();
+  expect(() => buffer.fill(file, 5000, file.size)).toThrow('closed');
+  expect(buffer.indexOf(file, 5000, 1)).toBe(-1);
 });
 
 test('consumers that read different files and positions in turn do not displace each other', () => {
