@@ -2,6 +2,8 @@
 import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import {
   deletedDirName,
+  fitsFutureDirName,
+  isTemporaryFile,
   parsePartitionDir,
   parseSegmentFile,
   partitionDirName,
@@ -31,6 +33,10 @@ describe('checkpoints', () => {
     ]);
   });
 
+  test.each(['0\r\n1\r\norders 0 17\r\n', '0\n1\norders  0 17'])('can have the text %j', (text) => {
+    expect([...decodeOffsets(Buffer.from(text))]).toEqual([['orders 0', 17]]);
+  });
+
   test('of leader epochs have a line for each epoch', () => {
     const entries = [
       { epoch: 0, startOffset: 0 },
@@ -50,6 +56,8 @@ describe('checkpoints', () => {
     '0\n1\norders 0 -3\n',
     '0\n1\norders 0 17\nmore 0 1\n',
     '0\nmany\n',
+    '0\n1\norders 0 17x\n',
+    '0\n1\norders 0 17 4\n',
   ])('with the text %j are rejected', (text) => {
     expect(() => decodeOffsets(Buffer.from(text))).toThrow('malformed');
   });
@@ -74,6 +82,7 @@ test('the clean shutdown file contains the broker epoch, but can be empty', () =
   expect(decodeCleanShutdown(encodeCleanShutdown(42))).toBe(42);
   expect(decodeCleanShutdown(Buffer.alloc(0))).toBeUndefined();
   expect(decodeCleanShutdown(Buffer.from('{"version":0}'))).toBeUndefined();
+  expect(decodeCleanShutdown(Buffer.from('{"brokerEpoch":"42"}'))).toBeUndefined();
 });
 
 describe('file names', () => {
@@ -104,6 +113,27 @@ describe('file names', () => {
     for (const name of ['lost+found', 'orders', 'orders-', '-3', 'orders-x', 'orders-delete']) {
       expect(parsePartitionDir(name)).toBeUndefined();
     }
+  });
+
+  test('are recognized only as a whole', () => {
+    const segment = '00000000000000000042.log';
+    expect([`1${segment}`, `${segment}.bak`].filter(parseSegmentFile)).toEqual([]);
+    expect(['a-1.x-delete.bak', 'a-1x', 'a-x1', 'a+1-'].filter(parsePartitionDir)).toEqual([]);
+    expect(parsePartitionDir('a.b-delete-7+12')).toEqual({
+      topic: 'a.b-delete',
+      partition: 7,
+      state: 'current',
+    });
+    const names = ['partition.metadata.tmp', 'my-partition.metadata.tmp', 'a-checkpoint.tmp.bak'];
+    expect(names.map(isTemporaryFile)).toEqual([true, false, false]);
+  });
+
+  test('of copies and with a suffix are refused above 255 characters', () => {
+    const partitionOf = (length: number) => ({ topic: 'x'.repeat(length), partition: 1000 });
+    const isTaken = (name: string): boolean => !name.includes('+');
+    expect([210, 211].map(partitionOf).map(fitsFutureDirName)).toEqual([true, false]);
+    expect(partitionDirName(partitionOf(248), isTaken)).toHaveLength(255);
+    expect(partitionDirName(partitionOf(249), isTaken)).toBeUndefined();
   });
 
   test('of deleted partition directories have at most 255 characters', () => {
@@ -146,6 +176,12 @@ describe('meta.properties', () => {
     '',
     'version=0\ncluster.id=c\nbroker.id=3',
     'version=1\nnode.id=3',
+    'version=1\ncluster.id=c',
+    'version=2\ncluster.id=c\nnode.id=3',
+    'version=1\n#cluster.id=c\nnode.id=3',
+    'version=1\ncluster.id=c\nnode.id=-3',
+    'version=1\ncluster.id=c\nnode.id=3x',
+    `version=1\ncluster.id=c\nnode.id=3\ndirectory.id=${'x'.repeat(23)}`,
     'version=1\ncluster.id=c\nnode.id=x',
   ])('with the text %j are rejected', (text) => {
     expect(() => readMetaProperties(dir(text), '/d')).toThrow('/d/meta.properties');
@@ -189,4 +225,25 @@ test('log settings are read from topic settings', () => {
     retentionMs: -1,
     countsRetentionFromAppend: false,
   });
+});
+
+test.each<[Record<string, string>, object]>([
+  [
+    { 'max.compaction.lag.ms': '5', 'segment.ms': '9' },
+    { segmentMs: 9, maxCompactionLagMs: 5 },
+  ],
+  [
+    { 'max.compaction.lag.ms': '5', 'cleanup.policy': 'compact' },
+    { segmentMs: 5, isDeleting: false },
+  ],
+  [
+    { 'internal.segment.bytes': '100', 'flush.ms': '7' },
+    { segmentBytes: 100, flushMs: 7 },
+  ],
+  [
+    { 'segment.jitter.ms': '3', 'min.compaction.lag.ms': '4' },
+    { segmentJitterMs: 3, minCompactionLagMs: 4 },
+  ],
+])('the topic settings %j give the log settings %j', (texts, expected) => {
+  expect(logSettings(topicSettings(texts))).toMatchObject(expected);
 });

@@ -1,76 +1,11 @@
 /** All logs of a broker: opening, creating, deleting, checkpoints, failed directories, shutdown. */
+import { diskError } from '../../src/platform/disk/disk-error';
 import type { Disk } from '../../src/platform/platform';
 import { DirLockedError, StorageError } from '../../src/storage/errors';
 import type { Log } from '../../src/storage/log/log';
-import { LogManager, type LogManagerOptions } from '../../src/storage/log-manager';
-import type { LogSettings } from '../../src/storage/settings';
-import { TestWorld } from '../support/world';
-import { FaultyDisk } from './faulty-disk';
-import {
-  batchBy,
-  batchOf,
-  DIRECTORY_ID,
-  format,
-  namesIn,
-  offsetsOf,
-  range,
-  TOPIC_ID,
-  withDefaults,
-} from './support';
-
-const OTHER_ID = 'aaaaaaaaaaaaaaaaaaaaaa';
-const ORDERS = { topic: 'orders', partition: 0 };
-
-class Host {
-  readonly world = new TestWorld();
-  readonly disk = new FaultyDisk();
-  readonly machine = this.world.machine('host', this.disk);
-  settings: LogSettings = withDefaults({ segmentBytes: 1000, retentionMs: -1 });
-  readonly offline: string[] = [];
-
-  async format(...dirs: string[]): Promise<this> {
-    const ids = [DIRECTORY_ID, OTHER_ID];
-    for (const [at, dir] of dirs.entries()) {
-      await format(this.disk, dir, ids[at] as string);
-    }
-    return this;
-  }
-
-  logs(dirs: readonly string[], options: Partial<LogManagerOptions> = {}): LogManager {
-    const logs = new LogManager(this.machine, {
-      dirs,
-      settingsOf: () => this.settings,
-      retentionCheckIntervalMs: 300_000,
-      recoveryPointCheckpointIntervalMs: 60_000,
-      startOffsetCheckpointIntervalMs: 60_000,
-      highWatermarkCheckpointIntervalMs: 5_000,
-      producerIdExpirationMs: 86_400_000,
-      producerIdExpirationCheckIntervalMs: 600_000,
-      ...options,
-    });
-    logs.onDirOffline(({ path }) => this.offline.push(path));
-    return logs;
-  }
-
-  async open(...dirs: string[]): Promise<LogManager> {
-    const logs = this.logs(dirs);
-    logs.lock();
-    await this.world.outcome(logs.open());
-    return logs;
-  }
-
-  async close(logs: LogManager, brokerEpoch = 1): Promise<void> {
-    await this.world.outcome(logs.close(brokerEpoch));
-  }
-
-  text(path: string): string {
-    return this.disk.readFile(path).toString();
-  }
-}
-
-function fill(log: Log, count: number): void {
-  for (let at = 0; at < count; at++) log.appendAsLeader(batchOf(1, 4e12), 0, 'client');
-}
+import type { LogManager } from '../../src/storage/log-manager';
+import { fill, Host, ORDERS, OTHER_ID } from './host';
+import { DIRECTORY_ID, format, namesIn, offsetsOf, range, TOPIC_ID, withDefaults } from './support';
 
 test('logs are opened without recovery after a clean shutdown', async () => {
   const host = await new Host().format('/d');
@@ -227,6 +162,7 @@ test('after a crash unflushed segments are recovered and progress is reported', 
       progress.push(logsOpened, logsTotal, bytesScanned);
     }),
   );
+  expect(progress.slice(0, 2)).toEqual([0, 1]);
   expect(progress.slice(-3, -1)).toEqual([1, 1]);
   expect(progress.at(-1)).toBe(again.get('orders', 0)?.sizeInBytes);
   expect(again.previousBrokerEpoch).toBeUndefined();
@@ -653,81 +589,6 @@ test('a log that was not created completely is removed', async () => {
   expect(logs.create(ORDERS, TOPIC_ID).topicId).toBe(TOPIC_ID);
 });
 
-describe('background tasks', () => {
-  test('write checkpoints in their intervals, but only after changes', async () => {
-    const host = await new Host().format('/d');
-    const logs = await host.open('/d');
-    const log = logs.create(ORDERS, TOPIC_ID);
-    fill(log, 3);
-    log.setHighWatermark(2);
-    await host.world.advance(5_100);
-    expect(host.text('/d/replication-offset-checkpoint')).toBe('0\n1\norders 0 2\n');
-    await host.world.outcome(log.flush());
-    await host.world.advance(61_000);
-    expect(host.text('/d/recovery-point-offset-checkpoint')).toBe('0\n1\norders 0 3\n');
-    await host.world.advance(600_000);
-    host.disk.synced.length = 0;
-    await host.world.advance(3_600_000);
-    expect(host.disk.synced).toEqual([]);
-  });
-
-  test('delete segments that are older than retention.ms', async () => {
-    const host = await new Host().format('/d');
-    host.settings = withDefaults({ segmentBytes: 1000, retentionMs: 1000, fileDeleteDelayMs: 0 });
-    const logs = await host.open('/d');
-    logs.startRetention();
-    const log = logs.create(ORDERS, TOPIC_ID);
-    for (let at = 0; at < 30; at++) log.appendAsLeader(batchOf(1, 5), 0, 'client');
-    log.setHighWatermark(30);
-    await host.world.advance(31_000);
-    expect([log.startOffset, log.endOffset]).toEqual([30, 30]);
-    for (let at = 0; at < 30; at++) log.appendAsLeader(batchOf(1, 5), 0, 'client');
-    log.setHighWatermark(60);
-    await host.world.advance(301_000);
-    expect(log.startOffset).toBe(60);
-  });
-
-  test('delete nothing before the settings of the topics are known', async () => {
-    const host = await new Host().format('/d');
-    const first = await host.open('/d');
-    const log = first.create(ORDERS, TOPIC_ID);
-    for (let at = 0; at < 30; at++) log.appendAsLeader(batchOf(1, 5), 0, 'client');
-    log.setHighWatermark(30);
-    await host.close(first);
-    host.settings = withDefaults({ segmentBytes: 1000, retentionMs: 1000 });
-    const logs = await host.open('/d');
-    await host.world.advance(600_000);
-    logs.updateSettings('orders', withDefaults({ segmentBytes: 1000, retentionMs: -1 }));
-    logs.startRetention();
-    await host.world.advance(600_000);
-    expect(offsetsOf(logs.get('orders', 0) as Log)).toEqual(range(0, 30));
-    logs.updateSettings('orders', host.settings);
-    await host.world.advance(301_000);
-    expect(logs.get('orders', 0)?.startOffset).toBe(30);
-  });
-
-  test('remove idle producers', async () => {
-    const host = await new Host().format('/d');
-    const logs = await host.open('/d');
-    const log = logs.create(ORDERS, TOPIC_ID);
-    log.appendAsLeader(batchBy(7, 0, 0, 1, host.machine.clock.wallMs()), 0, 'client');
-    await host.world.advance(86_000_000);
-    expect(log.activeProducers()).toHaveLength(1);
-    await host.world.advance(1_200_000);
-    expect(log.activeProducers()).toEqual([]);
-  });
-
-  test('write the index files of flushed logs', async () => {
-    const host = await new Host().format('/d');
-    host.settings = withDefaults({ flushMessages: 1, indexIntervalBytes: 100 });
-    const logs = await host.open('/d');
-    const log = logs.create(ORDERS, TOPIC_ID);
-    fill(log, 20);
-    await host.world.advance(61_000);
-    expect(host.disk.readFile(`${log.path}/00000000000000000000.index`).length).toBeGreaterThan(0);
-  });
-});
-
 test('new settings of a topic apply to all its logs', async () => {
   const host = await new Host().format('/d');
   const logs = await host.open('/d');
@@ -802,9 +663,9 @@ describe('when too many files are open', () => {
     fill(log, 5);
     log.setHighWatermark(5);
     host.disk.openLimit = 0;
-    await host.world.advance(5_000);
+    await host.world.advance(5_100);
     host.disk.openLimit = Number.POSITIVE_INFINITY;
-    await host.world.advance(5_000);
+    await host.world.advance(5_100);
     expect(host.text('/d/replication-offset-checkpoint')).toContain('orders 0 5');
   });
 
@@ -866,4 +727,61 @@ test.each([
   host.disk.backgroundWrites.shift()?.();
   await host.world.outcome(stopped);
   expect(() => host.logs(['/d']).lock()).not.toThrow();
+});
+
+test('a shutdown before the logs were opened does not count as clean', async () => {
+  const host = await new Host().format('/d');
+  const logs = host.logs(['/d']);
+  logs.lock();
+  await host.close(logs);
+  expect(namesIn(host.disk, '/d')).toEqual(['.lock', 'meta.properties']);
+});
+
+test('a log that cannot be closed makes the shutdown unclean only for its directory', async () => {
+  const host = await new Host().format('/d', '/e');
+  const logs = await host.open('/d', '/e');
+  fill(logs.create(ORDERS, TOPIC_ID), 1);
+  jest.spyOn(host.disk, 'syncDir').mockRejectedValueOnce(diskError('EMFILE', 'open', '/d'));
+  const progress = jest.fn();
+  await host.world.outcome(logs.close(1, progress));
+  expect(progress.mock.calls).toEqual([[1, 1]]);
+  const marks = ['/d', '/e'].map((dir) => host.disk.exists(`${dir}/.kafka_cleanshutdown`));
+  expect([marks, host.offline]).toEqual([[false, true], []]);
+});
+
+test('startup removes temporary files, keeps the metadata log, and opens logs in turns', async () => {
+  const host = await new Host().format('/d');
+  for (const partition of range(0, 17)) host.disk.makeDir(`/d/a-${partition}.1-stray`);
+  const paths = ['/d/__cluster_metadata-0', '/d/replication-offset-checkpoint.tmp'] as const;
+  host.disk.makeDir(paths[0]);
+  host.disk.open(paths[1], 'create').close();
+  const logs = host.logs(['/d']);
+  logs.lock();
+  const progress = jest.fn();
+  const opened = logs.open(progress);
+  await new Promise(setImmediate);
+  expect(progress).toHaveBeenLastCalledWith({ logsOpened: 16, logsTotal: 17, bytesScanned: 0 });
+  await host.world.outcome(opened);
+  expect(paths.map((path) => host.disk.exists(path))).toEqual([true, false]);
+});
+
+test('logs keep at most the configured number of files open, and none in a shortage', async () => {
+  const host = await new Host().format('/d');
+  const logs = await host.openWith(['/d'], { maxOpenFiles: 2 });
+  for (const partition of range(0, 3)) logs.create({ topic: 'a', partition }, TOPIC_ID);
+  expect(host.disk.openHandles).toBe(2);
+  host.disk.openLimit = 2;
+  host.disk.assertCanOpen(1);
+  expect(host.disk.openHandles).toBe(0);
+});
+
+test('a directory that fails between its last checkpoints is not marked as clean', async () => {
+  const host = await new Host().format('/d');
+  const logs = await host.open('/d');
+  logs.create(ORDERS, TOPIC_ID);
+  jest.spyOn(host.disk, 'replace').mockImplementationOnce(async () => {
+    logs.dirs[0]?.fail('a test', new Error('broken'));
+  });
+  await host.close(logs);
+  expect(namesIn(host.disk, '/d')).not.toContain('.kafka_cleanshutdown');
 });

@@ -1,6 +1,7 @@
 /** Deleted files are removed after a delay, and large ones step by step. */
 
 import { wallMs } from '../../../src/base/times';
+import { MemoryAccount } from '../../../src/platform/disk/memory-account';
 import type { Disk } from '../../../src/platform/platform';
 import { DelayedDeletion } from '../../../src/storage/files/delayed-deletion';
 import { TestWorld } from '../../support/world';
@@ -143,5 +144,65 @@ describe.each([0, 1000])('with a delay of %i ms', (delayMs) => {
     }
     expect(longestMs).toBe(10);
     expect(paths.filter((path) => real.exists(path))).toEqual([]);
+  });
+});
+
+describe.each([
+  ['file', '/dir/file'],
+  ['directory', '/dir'],
+] as const)('a %s', (kind, path) => {
+  function createFiles() {
+    const [world, disk] = [new TestWorld(), new FaultyDisk()];
+    const { clock, log, lines } = world.machine('one', disk);
+    disk.makeDir('/dir/nested');
+    disk.open('/dir/file', 'create').close();
+    return { world, disk, clock, lines, deletion: new DelayedDeletion(disk, clock, log) };
+  }
+
+  test('gets its full delay if it is scheduled again', async () => {
+    const { world, disk, deletion } = createFiles();
+    deletion.schedule(path, kind, 1000);
+    await world.advance(500);
+    deletion.schedule(path, kind, 1000);
+    await world.advance(990);
+    expect(disk.exists(path)).toBe(true);
+    await world.advance(20);
+    expect([disk.exists(path), disk.openHandles]).toEqual([false, 0]);
+  });
+
+  test.each<[string, (deletion: DelayedDeletion) => void]>([
+    ['a stop', (deletion) => deletion.stop()],
+    ['a new delay', (deletion) => deletion.schedule(path, kind, 1000)],
+  ])('that waits for the next turn is kept after %s', async (_, interrupt) => {
+    const { world, disk, clock, deletion } = createFiles();
+    // The first deletion uses up the time of this turn.
+    jest.spyOn(clock, 'preciseMs').mockReturnValueOnce(0).mockReturnValueOnce(100);
+    for (const target of ['/missing', path]) deletion.schedule(target, kind, 0);
+    interrupt(deletion);
+    await world.settle();
+    expect(disk.exists(path)).toBe(true);
+  });
+
+  test('in memory is deleted at once', () => {
+    const { disk, lines, deletion } = createFiles();
+    Object.assign(disk, { memory: new MemoryAccount({ warn: jest.fn() }) });
+    for (const target of [path, '/missing']) deletion.schedule(target, kind, 1000);
+    expect([disk.exists(path), lines]).toEqual([false, []]);
+  });
+
+  test('is only renamed if it is discarded after a stop', () => {
+    const { disk, deletion } = createFiles();
+    deletion.stop();
+    deletion.discard(path, kind, '/trash');
+    expect([disk.exists(path), disk.exists('/trash')]).toEqual([false, true]);
+  });
+
+  test('causes a warning if it cannot be deleted, but not if it is missing', () => {
+    const { disk, lines, deletion } = createFiles();
+    deletion.schedule('/missing', kind, 0);
+    deletion.discard('/missing', kind, '/trash');
+    disk.openLimit = 0;
+    deletion.schedule(path, kind, 0);
+    expect(lines).toMatchObject([{ level: 'warn', fields: { path } }]);
   });
 });
