@@ -1,7 +1,16 @@
 /** Drives a controller without a log: applies all records and effects at once. */
 import { type MonotonicMs, monotonicMs, wallMs } from '../../src/base/times';
-import type { ControllerEnv, ControllerSettings } from '../../src/controller/context';
+import type {
+  ControllerEnv,
+  ControllerSettings,
+  RequestClient,
+} from '../../src/controller/context';
 import { ControllerStateMachine } from '../../src/controller/state-machine';
+import {
+  ELIGIBLE_LEADER_REPLICAS_VERSION,
+  FEATURES_TO_REGISTER,
+} from '../../src/metadata/features';
+import { RESOURCE_TYPES } from '../../src/metadata/image/config-resources';
 import { MetadataImage } from '../../src/metadata/image/image';
 import type { PartitionRegistration } from '../../src/metadata/image/topics';
 import { type MetadataRecord, metadataRecord } from '../../src/metadata/records/metadata-record';
@@ -12,7 +21,7 @@ import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { withDefaults } from '../../src/protocol/codec/codec';
 import { type ErrorName, errorName } from '../../src/protocol/errors';
 import type { Ticket } from '../../src/state-machine/machine';
-import { uuid } from '../metadata/record-builders';
+import { config, level, uuid } from '../metadata/record-builders';
 
 const DAY_MS = 86_400_000;
 /** The time at which a harness starts; its wall clock then shows 0. */
@@ -39,11 +48,6 @@ export const SETTINGS: ControllerSettings = {
   isLenient: () => true,
 };
 
-const FEATURES = [
-  { name: 'metadata.version', minSupportedVersion: 7, maxSupportedVersion: 33 },
-  { name: 'kraft.version', minSupportedVersion: 0, maxSupportedVersion: 1 },
-];
-
 type HeartbeatDraft = Partial<RequestDraft<typeof BrokerHeartbeat>>;
 
 export class ControllerHarness {
@@ -57,6 +61,8 @@ export class ControllerHarness {
   nowMs = monotonicMs(START_MS);
   /** Who sends the requests. */
   principal = 'User:ANONYMOUS';
+  client: Pick<RequestClient, 'isDirect' | 'partitionQuota'> = {};
+  voters = [1];
   kraftVersion = 1;
   /** The result of raising kraft.version. */
   kraftError: ErrorName = 'NONE';
@@ -123,7 +129,7 @@ export class ControllerHarness {
     const decision = this.machine.handleRequest(
       api,
       request,
-      { apiVersion: version, principal: this.principal },
+      { apiVersion: version, principal: this.principal, ...this.client },
       this.tickets as Ticket,
       this.now,
     );
@@ -133,9 +139,44 @@ export class ControllerHarness {
 
   /** The records that a request writes. */
   recordsOf<A extends AnyApi>(api: A, draft: RequestDraft<A>, version?: number): MetadataRecord[] {
+    return this.recordsDuring(() => this.request(api, draft, version));
+  }
+
+  recordsDuring(action: () => void): MetadataRecord[] {
     const before = this.records.length;
-    this.request(api, draft, version);
+    action();
     return this.records.slice(before);
+  }
+
+  /** Appends records without a request. */
+  write(...records: MetadataRecord[]): this {
+    this.tickets += 1;
+    this.applyDecision(this.machine.write(records, this.tickets as Ticket));
+    return this;
+  }
+
+  /** Enables eligible leader replicas, with min.insync.replicas=2. */
+  withElr(): this {
+    return this.write(
+      config(RESOURCE_TYPES.broker, '', 'min.insync.replicas', '2'),
+      level(ELIGIBLE_LEADER_REPLICAS_VERSION, 1),
+    );
+  }
+
+  allowUncleanElections(topic: string): this {
+    return this.write(
+      config(RESOURCE_TYPES.topic, topic, 'unclean.leader.election.enable', 'true'),
+    );
+  }
+
+  epochOf(brokerId: number): number {
+    return this.image.broker(brokerId)?.epoch ?? -1;
+  }
+
+  topicIdOf(name: string): string {
+    const topic = this.image.topicByName(name);
+    if (topic === undefined) throw new Error(`there is no topic ${name}`);
+    return topic.id;
   }
 
   register(
@@ -152,7 +193,7 @@ export class ControllerHarness {
         listeners: [
           { name: 'PLAINTEXT', host: 'localhost', port: 9092 + brokerId, securityProtocol: 0 },
         ],
-        features: FEATURES,
+        features: FEATURES_TO_REGISTER,
         rack: null,
         logDirs: [uuid(2000 + brokerId)],
         ...more,
@@ -164,7 +205,7 @@ export class ControllerHarness {
   heartbeat(brokerId: number, more: HeartbeatDraft = {}): ResponseOf<typeof BrokerHeartbeat> {
     return this.request(BrokerHeartbeat, {
       brokerId,
-      brokerEpoch: this.image.broker(brokerId)?.epoch ?? -1,
+      brokerEpoch: this.epochOf(brokerId),
       currentMetadataOffset: this.records.length - 1,
       wantFence: false,
       wantShutDown: false,
@@ -234,7 +275,7 @@ export class ControllerHarness {
         },
       },
       quorum: {
-        voters: [1],
+        voters: this.voters,
         kraftVersion: this.kraftVersion,
         upgradeKraftVersion: (level, validateOnly) => {
           if (this.kraftError === 'NONE' && !validateOnly) this.kraftVersion = level;

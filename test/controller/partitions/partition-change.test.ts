@@ -2,18 +2,15 @@ import { electLeader } from '../../../src/controller/partitions/leader-election'
 import {
   buildPartitionChange,
   type PartitionRules,
+  type PartitionTarget,
 } from '../../../src/controller/partitions/partition-change';
+import {
+  completeReassignment,
+  revertReassignment,
+  startReassignment,
+} from '../../../src/controller/partitions/reassignment';
 import type { PartitionRegistration } from '../../../src/metadata/image/topics';
-import { AlterPartition } from '../../../src/protocol/apis/alter-partition';
-import { AlterPartitionReassignments } from '../../../src/protocol/apis/alter-partition-reassignments';
-import { AssignReplicasToDirs } from '../../../src/protocol/apis/assign-replicas-to-dirs';
-import { ElectLeaders } from '../../../src/protocol/apis/elect-leaders';
-import { IncrementalAlterConfigs } from '../../../src/protocol/apis/incremental-alter-configs';
-import { ListPartitionReassignments } from '../../../src/protocol/apis/list-partition-reassignments';
-import { UpdateFeatures } from '../../../src/protocol/apis/update-features';
-import { Errors, errorName } from '../../../src/protocol/errors';
 import { uuid } from '../../metadata/record-builders';
-import { ControllerHarness } from '../controller-harness';
 
 const partition = (more: Partial<PartitionRegistration> = {}): PartitionRegistration => ({
   replicas: [1, 2, 3],
@@ -119,6 +116,24 @@ describe('an election', () => {
       isUnclean: false,
     });
   });
+
+  test('does not elect the last known leader while another replica has all records', () => {
+    const leaderless = { isr: [], leader: -1, lastKnownElr: [2] };
+    expect(result('online', [2], leaderless, [3]).leader).toBe(-1);
+    expect(result('online', [2], { ...leaderless, isr: [3] }).leader).toBe(-1);
+  });
+
+  test('is unclean only as the last resort, and then prefers the last known leader', () => {
+    const leaderless = { isr: [], leader: -1, lastKnownElr: [2] };
+    expect(result('unclean', [1, 3], { isr: [3] })).toEqual({ leader: 3, isUnclean: false });
+    expect(result('unclean', [1, 2, 3], leaderless, [3])).toEqual({ leader: 3, isUnclean: false });
+    expect(result('unclean', [1, 2, 3], leaderless)).toEqual({ leader: 2, isUnclean: true });
+    expect(result('preferred', [1, 3], leaderless)).toEqual({ leader: -1, isUnclean: false });
+  });
+
+  test('follows the order of the replicas, not that of the ISR', () => {
+    expect(result('online', [2, 3], { isr: [3, 2] }).leader).toBe(2);
+  });
 });
 
 describe('the change of a partition', () => {
@@ -208,450 +223,137 @@ describe('the change of a partition', () => {
     const target = { isr: [1], mayHaveLostRecords: [2] };
     expect(buildPartitionChange(partition({ isr: [1, 2] }), target, elr)).toEqual({ isr: [1] });
   });
-});
 
-describe('AlterPartition', () => {
-  const setUp = (): ControllerHarness => {
-    const harness = new ControllerHarness().withBrokers(1, 2, 3);
-    harness.createTopic('t', [1, 2, 3]);
-    return harness;
-  };
-  type Change = {
-    leaderEpoch?: number;
-    partitionEpoch?: number;
-    leaderRecoveryState?: number;
-    isr?: readonly (readonly [number, number])[];
-  };
-  const alter = (harness: ControllerHarness, change: Change, brokerId = 1, version = 3) => {
-    const topicId = harness.image.topicByName('t')?.id ?? '';
-    const { isr = [], leaderEpoch = 0, partitionEpoch = 0, leaderRecoveryState = 0 } = change;
-    const response = harness.request(
-      AlterPartition,
-      {
-        brokerId,
-        brokerEpoch: harness.image.broker(brokerId)?.epoch ?? -1,
-        topics: [
-          {
-            topicId,
-            partitions: [
-              {
-                partitionIndex: 0,
-                leaderEpoch,
-                partitionEpoch,
-                leaderRecoveryState,
-                newIsr: isr.map(([node]) => node),
-                newIsrWithEpochs: isr.map(([node, brokerEpoch]) => ({
-                  brokerId: node,
-                  brokerEpoch,
-                })),
-              },
-            ],
-          },
-        ],
-      },
-      version,
-    );
-    return response.topics[0]?.partitions[0];
-  };
+  type Case = [string, Partial<PartitionRegistration>, PartitionTarget, object | undefined];
 
-  test('changes the ISR and returns the new partition epoch', () => {
-    const harness = setUp();
-    expect(
-      alter(harness, {
-        isr: [
-          [1, -1],
-          [2, -1],
-        ],
-      }),
-    ).toMatchObject({
-      errorCode: 0,
-      leaderId: 1,
-      leaderEpoch: 0,
-      isr: [1, 2],
-      partitionEpoch: 1,
-    });
-    expect(harness.partition('t')).toMatchObject({ isr: [1, 2], partitionEpoch: 1 });
-  });
-
-  test.each<[string, Change, number, string]>([
-    ['a newer leader epoch', { leaderEpoch: 1, isr: [[1, -1]] }, 1, 'NOT_CONTROLLER'],
-    ['a newer partition epoch', { partitionEpoch: 1, isr: [[1, -1]] }, 1, 'NOT_CONTROLLER'],
-    ['an old leader epoch', { leaderEpoch: -1, isr: [[1, -1]] }, 1, 'FENCED_LEADER_EPOCH'],
-    ['a broker that is not the leader', { isr: [[2, -1]] }, 2, 'INVALID_REQUEST'],
-    ['an old partition epoch', { partitionEpoch: -1, isr: [[1, -1]] }, 1, 'INVALID_UPDATE_VERSION'],
-    ['an empty ISR', {}, 1, 'INVALID_REQUEST'],
+  test.each<Case>([
     [
-      'an ISR with a broker that is not a replica',
-      {
-        isr: [
-          [1, -1],
-          [9, -1],
-        ],
-      },
-      1,
-      'INVALID_REQUEST',
+      'raises the leader epoch if a replica is removed',
+      { isr: [1, 2] },
+      { replicas: [1, 2] },
+      { leader: 1, replicas: [1, 2], directories: [uuid(1), uuid(2)] },
     ],
     [
-      'a replica twice',
-      {
-        isr: [
-          [1, -1],
-          [1, -1],
-        ],
-      },
-      1,
-      'INVALID_REQUEST',
+      'keeps the log directory of each replica, and gives a new replica the default',
+      { directories: [uuid(7), uuid(8), uuid(9)] },
+      { replicas: [3, 4, 2, 1] },
+      { replicas: [3, 4, 2, 1], directories: [uuid(9), uuid(4), uuid(8), uuid(7)] },
     ],
-    ['an ISR without the leader', { isr: [[2, -1]] }, 1, 'INVALID_REQUEST'],
-    ['an invalid recovery state', { isr: [[1, -1]], leaderRecoveryState: 1 }, 1, 'INVALID_REQUEST'],
+    ['never leaves it without replicas', {}, { replicas: [] }, { leader: 1 }],
     [
-      'an ISR member with a stale broker epoch',
-      {
-        isr: [
-          [1, -1],
-          [2, 99],
-        ],
-      },
-      1,
-      'INELIGIBLE_REPLICA',
+      'ends a recovery',
+      { isRecovering: true },
+      { isRecovering: false },
+      { leaderRecoveryState: 0 },
     ],
-  ])('rejects %s', (_, change, broker, code) => {
-    expect(errorName(alter(setUp(), change, broker)?.errorCode ?? 0)).toBe(code);
+    ['starts a recovery', {}, { isRecovering: true }, { leaderRecoveryState: 1 }],
+    ['continues a recovery', { isRecovering: true }, {}, undefined],
+    [
+      'does not start a recovery twice',
+      { isr: [], isRecovering: true, leader: -1 },
+      { election: 'unclean' },
+      { leader: 1, isr: [1] },
+    ],
+    [
+      'drops eligible replicas once they are disabled',
+      { elr: [3] },
+      {},
+      { eligibleLeaderReplicas: [] },
+    ],
+    [
+      'ignores the last known leader if eligible replicas are disabled',
+      { isr: [], leader: -1, lastKnownElr: [2] },
+      {},
+      undefined,
+    ],
+  ])('%s', (_, before, target, change) => {
+    expect(buildPartitionChange(partition(before), target, rules())).toEqual(change);
   });
 
-  test('rejects a fenced ISR member', () => {
-    const harness = setUp();
-    harness.heartbeat(3, { wantFence: true });
-    const response = alter(harness, {
-      isr: [
-        [1, -1],
-        [2, -1],
-        [3, -1],
-      ],
-      partitionEpoch: 1,
-    });
-    expect(errorName(response?.errorCode ?? 0)).toBe('INELIGIBLE_REPLICA');
+  test.each<Case>([
+    ['keeps the leader epoch for a larger ISR', { isr: [1] }, { isr: [1, 2] }, { isr: [1, 2] }],
+    ['replaces a leader that leaves the ISR', {}, { isr: [2] }, { isr: [2], leader: 2 }],
+    ['has no log directories', {}, { replicas: [3, 2, 1] }, { replicas: [3, 2, 1] }],
+  ])('with metadata.version 11 %s', (_, before, target, change) => {
+    const old = rules({ metadataVersion: 11 });
+    expect(buildPartitionChange(partition(before), target, old)).toEqual(change);
   });
 
-  test('version 2 contains no broker epochs', () => {
-    const harness = setUp();
-    expect(
-      alter(
-        harness,
-        {
-          isr: [
-            [1, 0],
-            [3, 0],
-          ],
-        },
-        1,
-        2,
-      ),
-    ).toMatchObject({ errorCode: 0, isr: [1, 3] });
-  });
-
-  test('rejects the whole request of a broker with a stale epoch', () => {
-    const harness = setUp();
-    const response = harness.request(AlterPartition, { brokerId: 1, brokerEpoch: 0, topics: [] });
-    expect(errorName(response.errorCode)).toBe('STALE_BROKER_EPOCH');
+  test.each<Case>([
+    [
+      'drops them when the ISR reaches min.insync.replicas',
+      { leader: 3, isr: [3], elr: [1, 2] },
+      { isr: [3, 2] },
+      { isr: [3, 2], eligibleLeaderReplicas: [] },
+    ],
+    [
+      'drops them in an unclean election',
+      { isr: [1], elr: [2] },
+      { isr: [], election: 'unclean' },
+      { leader: 3, isr: [3], eligibleLeaderReplicas: [], leaderRecoveryState: 1 },
+    ],
+    [
+      'writes only the leader and the ISR in a failover',
+      {},
+      { isr: [2, 3] },
+      { leader: 3, isr: [2, 3] },
+    ],
+    [
+      'keeps the last known leader while there is no leader',
+      { leader: -1, isr: [], elr: [1, 2], lastKnownElr: [1] },
+      { mayHaveLostRecords: [2] },
+      { eligibleLeaderReplicas: [1] },
+    ],
+    [
+      'does not replace the last known leader',
+      { isr: [1], lastKnownElr: [2] },
+      { isr: [] },
+      { leader: -1, isr: [], eligibleLeaderReplicas: [1] },
+    ],
+    [
+      'has no last known leader if there was no leader',
+      { leader: -1, isr: [1] },
+      { replicas: [1] },
+      { leader: -1, replicas: [1], directories: [uuid(1)] },
+    ],
+  ])('with eligible leader replicas %s', (_, before, target, change) => {
+    const onlyThird = rules({ elrIsEnabled: true, alive: [3] });
+    expect(buildPartitionChange(partition(before), target, onlyThird)).toEqual(change);
   });
 });
 
-describe('reassignment', () => {
-  const setUp = (): ControllerHarness => {
-    const harness = new ControllerHarness().withBrokers(1, 2, 3);
-    harness.createTopic('t', [1, 2]);
-    return harness;
-  };
-  const reassign = (
-    harness: ControllerHarness,
-    replicas: readonly number[] | null,
-    mayChange = true,
-    index = 0,
-  ) =>
-    harness.request(AlterPartitionReassignments, {
-      allowReplicationFactorChange: mayChange,
-      topics: [{ name: 't', partitions: [{ partitionIndex: index, replicas }] }],
-    }).responses[0]?.partitions[0];
-  const isr = (harness: ControllerHarness, brokerId: number, members: readonly number[]) => {
-    const now = harness.partition('t');
-    return harness.request(AlterPartition, {
-      brokerId,
-      brokerEpoch: harness.image.broker(brokerId)?.epoch ?? -1,
-      topics: [
-        {
-          topicId: harness.image.topicByName('t')?.id ?? '',
-          partitions: [
-            {
-              partitionIndex: 0,
-              leaderEpoch: now.leaderEpoch,
-              partitionEpoch: now.partitionEpoch,
-              newIsrWithEpochs: members.map((node) => ({ brokerId: node, brokerEpoch: -1 })),
-            },
-          ],
-        },
-      ],
-    }).topics[0]?.partitions[0];
-  };
-
-  test('can replace another reassignment that affects the same replicas', () => {
-    for (const target of [[2], [1], [3], [3, 1], [1, 2]]) {
-      const harness = setUp();
-      reassign(harness, [3, 2]);
-      reassign(harness, target);
-      const { replicas, leader } = harness.partition('t');
-      isr(harness, leader, replicas);
-      expect(harness.partition('t')).toMatchObject({
-        replicas: target,
-        addingReplicas: [],
-        removingReplicas: [],
-      });
-    }
-  });
-
-  test('is listed while it is in progress, and completes when the new replicas are in sync', () => {
-    const harness = setUp();
-    expect(reassign(harness, [3, 2])?.errorCode).toBe(0);
-    expect(harness.partition('t')).toMatchObject({
-      replicas: [3, 2, 1],
-      addingReplicas: [3],
-      removingReplicas: [1],
-      leader: 1,
-      leaderEpoch: 0,
+describe('a reassignment', () => {
+  test('lists the target first, and still adds the replicas that a previous one was adding', () => {
+    const moving = { replicas: [3, 2, 1, 5], addingReplicas: [5] };
+    expect(startReassignment(moving, [5, 2, 4])).toEqual({
+      replicas: [5, 2, 4, 1, 3],
+      adding: [4, 5],
+      removing: [1, 3],
     });
-    const listed = harness.request(ListPartitionReassignments, { topics: null });
-    expect(listed.topics).toEqual([
-      {
-        name: 't',
-        partitions: [
-          { partitionIndex: 0, replicas: [3, 2, 1], addingReplicas: [3], removingReplicas: [1] },
-        ],
-      },
-    ]);
-    const response = isr(harness, 1, [1, 2, 3]);
-    expect(errorName(response?.errorCode ?? 0)).toBe('NEW_LEADER_ELECTED');
-    expect(harness.partition('t')).toMatchObject({
-      replicas: [3, 2],
-      isr: [2, 3],
-      addingReplicas: [],
-      removingReplicas: [],
-      leader: 3,
-      leaderEpoch: 1,
-    });
-    expect(harness.request(ListPartitionReassignments, { topics: null }).topics).toEqual([]);
-  });
-
-  test('completes at once if only the order changes', () => {
-    const harness = setUp();
-    reassign(harness, [2, 1]);
-    expect(harness.partition('t')).toMatchObject({
-      replicas: [2, 1],
-      leader: 1,
-      addingReplicas: [],
-    });
-  });
-
-  test('is cancelled by null replicas', () => {
-    const harness = setUp();
-    reassign(harness, [3, 2]);
-    expect(reassign(harness, null)?.errorCode).toBe(0);
-    expect(harness.partition('t')).toMatchObject({
-      replicas: [2, 1],
-      isr: [1, 2],
-      addingReplicas: [],
-      removingReplicas: [],
-    });
-    expect(errorName(reassign(harness, null)?.errorCode ?? 0)).toBe('NO_REASSIGNMENT_IN_PROGRESS');
   });
 
   test.each([
-    ['an unknown broker', [9], true, 0, 'INVALID_REPLICA_ASSIGNMENT'],
-    [
-      'a different replication factor if that is not allowed',
-      [1],
-      false,
-      0,
-      'INVALID_REPLICATION_FACTOR',
-    ],
-    ['an unknown partition', [1], true, 5, 'UNKNOWN_TOPIC_OR_PARTITION'],
-  ] as const)('to %s is rejected', (_, replicas, mayChange, index, code) => {
-    const response = reassign(setUp(), replicas, mayChange, index);
-    expect(errorName(response?.errorCode ?? 0)).toBe(code);
-  });
-});
-
-describe('ElectLeaders', () => {
-  const elected = (harness: ControllerHarness, electionType: number, partitions = [0]) =>
-    harness
-      .request(ElectLeaders, { electionType, topicPartitions: [{ topic: 't', partitions }] })
-      .replicaElectionResults.flatMap(({ partitionResult }) => partitionResult)
-      .map(({ errorCode }) => errorName(errorCode));
-
-  const moved = (): ControllerHarness => {
-    const harness = new ControllerHarness().withBrokers(1, 2);
-    harness.createTopic('t', [1, 2]);
-    harness.heartbeat(1, { wantFence: true });
-    return harness;
-  };
-
-  test('elects the preferred leader once it is in sync', () => {
-    const harness = moved();
-    expect(elected(harness, 0)).toEqual(['PREFERRED_LEADER_NOT_AVAILABLE']);
-    harness.heartbeat(1);
-    const { leaderEpoch, partitionEpoch } = harness.partition('t');
-    harness.request(AlterPartition, {
-      brokerId: 2,
-      brokerEpoch: harness.image.broker(2)?.epoch ?? -1,
-      topics: [
-        {
-          topicId: harness.image.topicByName('t')?.id ?? '',
-          partitions: [
-            {
-              partitionIndex: 0,
-              leaderEpoch,
-              partitionEpoch,
-              newIsrWithEpochs: [{ brokerId: 2 }, { brokerId: 1 }],
-            },
-          ],
-        },
-      ],
-    });
-    expect(elected(harness, 0)).toEqual(['NONE']);
-    expect(harness.partition('t').leader).toBe(1);
-    expect(elected(harness, 0, [0, 4])).toEqual([
-      'ELECTION_NOT_NEEDED',
-      'UNKNOWN_TOPIC_OR_PARTITION',
-    ]);
-  });
-
-  test('the preferred leader is elected periodically', () => {
-    const harness = new ControllerHarness().withBrokers(1, 2);
-    harness.createTopic('t', [1, 2]);
-    harness.heartbeat(1, { wantShutDown: true });
-    expect(harness.partition('t').leader).toBe(2);
-    const settled = new ControllerHarness().withBrokers(1, 2);
-    const reassigned = settled.createTopic('t', [1, 2]);
-    settled.request(AlterPartitionReassignments, {
-      topics: [{ name: 't', partitions: [{ partitionIndex: 0, replicas: [2, 1] }] }],
-    });
-    expect(settled.partition('t').leader).toBe(1);
-    for (let beat = 0; beat < 61; beat += 1) {
-      settled.advance(5000);
-      settled.heartbeat(1);
-      settled.heartbeat(2);
-    }
-    expect(reassigned).not.toBe('');
-    expect(settled.partition('t').leader).toBe(2);
-  });
-
-  test('an unclean election elects any active replica, but only if there is no leader', () => {
-    const harness = new ControllerHarness().withBrokers(1, 2);
-    harness.createTopic('t', [1, 2]);
-    harness.heartbeat(2, { wantFence: true });
-    harness.heartbeat(1, { wantFence: true });
-    expect(harness.partition('t')).toMatchObject({ leader: -1, isr: [1] });
-    harness.heartbeat(2);
-    expect(harness.partition('t').leader).toBe(-1);
-    expect(elected(harness, 1)).toEqual(['NONE']);
-    expect(harness.partition('t')).toMatchObject({ leader: 2, isr: [2], isRecovering: true });
-    expect(elected(harness, 1)).toEqual(['ELECTION_NOT_NEEDED']);
-  });
-
-  test('an unclean leader is elected periodically if the topic allows it', () => {
-    const harness = new ControllerHarness().withBrokers(1, 2);
-    harness.createTopic('t', [1, 2]);
-    harness.heartbeat(2, { wantFence: true });
-    harness.heartbeat(1, { wantFence: true });
-    harness.heartbeat(2);
-    harness.request(IncrementalAlterConfigs, {
-      resources: [
-        {
-          resourceType: 2,
-          resourceName: 't',
-          configs: [{ name: 'unclean.leader.election.enable', configOperation: 0, value: 'true' }],
-        },
-      ],
-      validateOnly: false,
-    });
-    for (let beat = 0; beat < 61; beat += 1) {
-      harness.advance(5000);
-      harness.heartbeat(2);
-    }
-    expect(harness.partition('t')).toMatchObject({ leader: 2, isRecovering: true });
-  });
-
-  test('rejects an unknown election type', () => {
-    const harness = moved();
-    expect(harness.request(ElectLeaders, { electionType: 7, topicPartitions: [] }).errorCode).toBe(
-      Errors.INVALID_REQUEST,
-    );
-  });
-});
-
-describe('AssignReplicasToDirs', () => {
-  const assign = (harness: ControllerHarness, directory: string, index = 0, broker = 1) =>
-    harness.request(AssignReplicasToDirs, {
-      brokerId: broker,
-      brokerEpoch: harness.image.broker(broker)?.epoch ?? -1,
-      directories: [
-        {
-          id: directory,
-          topics: [
-            {
-              topicId: harness.image.topicByName('t')?.id ?? '',
-              partitions: [{ partitionIndex: index }],
-            },
-          ],
-        },
-      ],
-    }).directories[0]?.topics[0]?.partitions[0]?.errorCode;
-
-  test('records the log directory; a replica in an offline directory does not lead', () => {
-    const harness = new ControllerHarness().withBrokers(2, 3);
-    harness.register(1, { logDirs: [uuid(2001), uuid(3001)] });
-    harness.heartbeat(1);
-    harness.createTopic('t', [1, 2]);
-    expect(harness.partition('t').directories[0]).toBe('AAAAAAAAAAAAAAAAAAAAAQ');
-    expect(assign(harness, uuid(3001))).toBe(0);
-    expect(harness.partition('t')).toMatchObject({
-      directories: [uuid(3001), uuid(2002)],
-      leader: 1,
-    });
-    expect(assign(harness, uuid(9999))).toBe(0);
-    expect(harness.partition('t')).toMatchObject({ leader: 2, isr: [2] });
-    expect(errorName(assign(harness, uuid(3001), 7) ?? 0)).toBe('UNKNOWN_TOPIC_OR_PARTITION');
-    expect(errorName(assign(harness, uuid(2003), 0, 3) ?? 0)).toBe('NOT_LEADER_OR_FOLLOWER');
-  });
+    [[], [], [1, 2, 3], undefined],
+    [[3], [], [1, 2], undefined],
+    [[2, 3], [], [1, 2], undefined],
+    [[3], [], [1, 3], { replicas: [1, 2, 3], isr: [1, 3] }],
+    [[3], [1], [1, 3], { replicas: [2, 3], isr: [3] }],
+    [[], [1], [1], undefined],
+    [[], [1], [1, 2], undefined],
+    [[], [1], [1, 2, 3], { replicas: [2, 3], isr: [2, 3] }],
+    [[], [1, 2, 3], [1, 2, 3], undefined],
+  ])(
+    'that adds %j and removes %j, with the ISR %j, completes as %j',
+    (adding, removing, isr, result) => {
+      expect(completeReassignment({ replicas: [1, 2, 3], adding, removing }, isr)).toEqual(result);
+    },
+  );
 
   test.each([
-    ['is not eligible, because it starts empty', [uuid(3001)], []],
-    ['stays eligible if it was moved', [uuid(2001), uuid(3001)], [1]],
-  ])('a replica that replaces one in a missing log directory %s', (_what, now, elr) => {
-    const feature = 'eligible.leader.replicas.version';
-    const features = [
-      { name: 'metadata.version', minSupportedVersion: 7, maxSupportedVersion: 33 },
-      { name: 'kraft.version', minSupportedVersion: 0, maxSupportedVersion: 1 },
-      { name: feature, minSupportedVersion: 0, maxSupportedVersion: 1 },
-    ];
-    const harness = new ControllerHarness({ given: new Map([['min.insync.replicas', '2']]) });
-    for (const id of [1, 2]) {
-      harness.register(id, { features, logDirs: [uuid(2000 + id), uuid(3000 + id)] });
-      harness.heartbeat(id);
-    }
-    harness.request(UpdateFeatures, {
-      featureUpdates: [{ feature, maxVersionLevel: 1, upgradeType: 1 }],
-    });
-    harness.createTopic('t', [1, 2]);
-    assign(harness, uuid(2001));
-    assign(harness, uuid(2002), 0, 2);
-    harness.heartbeat(1, { wantShutDown: true });
-    expect(harness.partition('t')).toMatchObject({ isr: [2], elr: [1], leader: 2 });
-    const previousBrokerEpoch = harness.image.broker(1)?.epoch ?? -1;
-    harness.heartbeat(1, { wantFence: true, wantShutDown: true });
-    harness.register(1, { features, logDirs: now, incarnationId: uuid(77), previousBrokerEpoch });
-    // The broker can be elected before it has reported the new directory.
-    expect(harness.partition('t').elr).toEqual(elr);
-    expect(assign(harness, uuid(3001))).toBe(0);
-    expect(harness.partition('t')).toMatchObject({ isr: [2], elr, leader: 2 });
+    [[1], [1, 3], { replicas: [2, 3], isr: [3], isUnclean: false }],
+    [[1], [1], { replicas: [2, 3], isr: [2], isUnclean: true }],
+    [[1, 2, 3], [1], undefined],
+  ])('that adds %j, with the ISR %j, is reverted to %j', (addingReplicas, isr, result) => {
+    expect(revertReassignment(partition({ addingReplicas, isr }))).toEqual(result);
   });
 });

@@ -2,7 +2,7 @@ import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../../src/
 import { CreateAcls } from '../../../src/protocol/apis/create-acls';
 import { DeleteAcls } from '../../../src/protocol/apis/delete-acls';
 import { errorName } from '../../../src/protocol/errors';
-import { ControllerHarness } from '../controller-harness';
+import { ControllerHarness, names } from '../controller-harness';
 
 const ANY = 1;
 
@@ -73,6 +73,20 @@ describe('CreateAcls', () => {
     const [current] = create(new ControllerHarness({}, 32), acl({ host: '10.0.0.0/8' }));
     expect(current?.errorCode).toBe(0);
   });
+
+  test.each([
+    { resourceType: RESOURCES.group },
+    { resourceType: RESOURCES.cluster, resourceName: 'kafka-cluster' },
+    { resourceName: 'other' },
+    { resourcePatternType: PATTERN_TYPES.prefixed },
+    { principal: 'User:bob' },
+    { host: '10.0.0.1' },
+    { permissionType: PERMISSIONS.deny },
+  ])('stores an ACL that differs from another only in %j', (changes) => {
+    const harness = new ControllerHarness();
+    create(harness, acl(), acl(changes));
+    expect(storedAcls(harness)).toHaveLength(2);
+  });
 });
 
 describe('DeleteAcls', () => {
@@ -118,5 +132,24 @@ describe('DeleteAcls', () => {
       { errorMessage: 'Unknown patternFilter.' },
       { errorMessage: 'Unknown entryFilter.' },
     ]);
+  });
+
+  test.each([{ patternTypeFilter: 99 }, { permissionType: 99 }])('rejects %j', (changes) => {
+    const response = new ControllerHarness().request(DeleteAcls, { filters: [filter(changes)] });
+    expect(names(response.filterResults)).toEqual(['INVALID_REQUEST']);
+  });
+
+  test.each([
+    ['list too many ACLs', 200, 102, filter()],
+    ['need too many comparisons', 1000, 2001, filter({ resourceTypeFilter: RESOURCES.group })],
+  ])('deletes nothing if the filters %s', (_what, aclCount, filterCount, repeated) => {
+    const harness = new ControllerHarness();
+    create(
+      harness,
+      ...Array.from({ length: aclCount }, (_, id) => acl({ resourceName: `t${id}` })),
+    );
+    const response = harness.request(DeleteAcls, { filters: Array(filterCount).fill(repeated) });
+    expect(new Set(names(response.filterResults))).toEqual(new Set(['INVALID_REQUEST']));
+    expect(harness.image.aclsById.size).toBe(aclCount);
   });
 });

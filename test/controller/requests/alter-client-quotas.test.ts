@@ -58,6 +58,9 @@ test.each<[Parts, Readonly<Record<string, number>>, string]>([
   [{ user: 'a' }, { connection_creation_rate: 1 }, 'Invalid configuration key connection_creation'],
   [{ user: 'a' }, { producer_byte_rate: 0 }, 'Quota producer_byte_rate must be greater than 0'],
   [{ user: 'a' }, { producer_byte_rate: 1.5 }, 'producer_byte_rate cannot be a fractional value'],
+  [{ user: 'a' }, { consumer_byte_rate: 1.5 }, 'cannot be a fractional value'],
+  [{ ip: null }, { connection_creation_rate: 1.5 }, 'cannot be a fractional value'],
+  [{ user: 'a' }, { producer_byte_rate: 1, request_percentage: -1 }, 'must be greater than 0'],
   [{ ip: null }, { connection_creation_rate: 2 ** 31 }, 'is too large for an INT'],
   [{ user: 'a' }, { producer_byte_rate: 1e19 }, 'is too large for a LONG'],
 ])('%j with %j is rejected', (entity, quotas, message) => {
@@ -92,4 +95,14 @@ test('an entity that the request contains twice is rejected once, and the others
       ['c', 0],
     ]),
   );
+});
+
+test.each<[Parts, Readonly<Record<string, number>>]>([
+  [{ ip: '10.0.0.1' }, { connection_creation_rate: 2 ** 31 - 1 }],
+  [{ user: 'a' }, { consumer_byte_rate: 2 ** 40, controller_mutation_rate: 0.5 }],
+])('%j with %j is accepted', (entity, quotas) => {
+  const harness = new ControllerHarness();
+  const entries = [{ entity: entityOf(entity), ops: opsOf(quotas) }];
+  harness.request(AlterClientQuotas, { entries, validateOnly: false });
+  expect(limitsOf(harness, entity)).toEqual(quotas);
 });

@@ -1,11 +1,15 @@
+import { changedList } from '../../../src/controller/requests/alter-configs';
 import type { RequestDraft } from '../../../src/protocol/api';
 import { AlterConfigs } from '../../../src/protocol/apis/alter-configs';
+import { ControllerRegistration } from '../../../src/protocol/apis/controller-registration';
 import { IncrementalAlterConfigs } from '../../../src/protocol/apis/incremental-alter-configs';
 import { errorName } from '../../../src/protocol/errors';
-import { ControllerHarness } from '../controller-harness';
+import { config, uuid } from '../../metadata/record-builders';
+import { ControllerHarness, names } from '../controller-harness';
 
 const TOPIC = 2;
 const BROKER = 4;
+const LOGGER = 8;
 const METRICS = 16;
 const GROUP = 32;
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3];
@@ -28,6 +32,9 @@ const alter = (harness: ControllerHarness, ...resources: Resource[]): string[] =
     .responses.map(
       ({ errorCode, errorMessage }) => `${errorName(errorCode)} ${errorMessage ?? ''}`,
     );
+
+const errorOf = (harness: ControllerHarness, requested: Resource) =>
+  alter(harness, requested)[0]?.split(' ')[0];
 
 const setUp = (): ControllerHarness => {
   const harness = new ControllerHarness({
@@ -179,6 +186,43 @@ describe('IncrementalAlterConfigs', () => {
     });
     expect(harness.records.length).toBe(before);
   });
+
+  test.each([
+    ['APPEND', '', 'a', 'a'],
+    ['APPEND', 'a,b', 'c,b,c,,', 'a,b,c'],
+    ['SUBTRACT', 'a,b,a,b,a', 'a,a,c', 'b,b,a'],
+  ] as const)('%s changes the list %j with %j to %j', (operation, before, value, after) => {
+    expect(changedList(operation, before, value)).toBe(after);
+  });
+
+  test.each([
+    ['an invalid topic name', 'INVALID_TOPIC_EXCEPTION', resource(TOPIC, 'a b')],
+    ['a logger', 'INVALID_REQUEST', resource(LOGGER, '1')],
+    ['the longest value', 'NONE', resource(BROKER, '1', ['a', SET, 'x'.repeat(32_767)])],
+    ['a longer value', 'INVALID_CONFIG', resource(BROKER, '1', ['a', SET, 'x'.repeat(32_768)])],
+    ['a valid pattern', 'NONE', resource(METRICS, 'm', ['match', APPEND, 'client_id=a.*'])],
+    ['an invalid pattern', 'INVALID_CONFIG', resource(METRICS, 'm', ['match', SET, 'client_id=('])],
+  ])('answers %s with %s', (_, code, requested) => {
+    expect(errorOf(setUp(), requested)).toBe(code);
+  });
+
+  test('accepts the id of a broker, a voter or a registered controller', () => {
+    const harness = new ControllerHarness().withBrokers(0);
+    harness.request(ControllerRegistration, {
+      controllerId: 2,
+      incarnationId: uuid(2),
+      zkMigrationReady: false,
+      listeners: [],
+      features: [],
+    });
+    for (const id of ['0', '1', '2']) expect(errorOf(harness, resource(BROKER, id))).toBe('NONE');
+  });
+
+  test('validates the resulting configs, so that an unknown one can only be deleted', () => {
+    const harness = setUp().write(config(TOPIC, 't', 'nope', '1'));
+    expect(errorOf(harness, resource(TOPIC, 't', ['nope', SET, '2']))).toBe('INVALID_CONFIG');
+    expect(errorOf(harness, resource(TOPIC, 't', ['nope', DELETE, null]))).toBe('NONE');
+  });
 });
 
 describe('AlterConfigs', () => {
@@ -215,5 +259,73 @@ describe('AlterConfigs', () => {
     expect(replace(harness, { 'cleanup.policy': 'x' }, BROKER, '1')).toMatchObject([
       { errorCode: 0 },
     ]);
+  });
+
+  test.each([
+    [TOPIC, 't', 0],
+    [BROKER, '1', 1],
+  ])('writes an unchanged value only for a broker (type %d)', (type, name, recordCount) => {
+    const harness = setUp();
+    const set = () => replace(harness, { 'compression.type': 'gzip' }, type, name);
+    set();
+    expect(harness.recordsDuring(set)).toHaveLength(recordCount);
+  });
+
+  test('validates the new configs and the removals', () => {
+    const harness = setUp().withElr();
+    expect(names(replace(harness, { 'flush.ms': 'x' }))).toEqual(['INVALID_CONFIG']);
+    expect(names(replace(harness, {}, BROKER, ''))).toEqual(['INVALID_CONFIG']);
+  });
+});
+
+describe('min.insync.replicas', () => {
+  const NAME = 'min.insync.replicas';
+
+  test.each([
+    ['set for a topic', resource(TOPIC, 't', [NAME, SET, '1']), 'NONE', [[], [2]]],
+    ['set for all brokers', resource(BROKER, '', [NAME, SET, '1']), 'NONE', [[], []]],
+    ['set for one broker', resource(BROKER, '1', [NAME, SET, '1']), 'INVALID_CONFIG', [[2], [2]]],
+    ['removed', resource(BROKER, '', [NAME, DELETE, null]), 'INVALID_CONFIG', [[2], [2]]],
+    ['left alone', resource(BROKER, '1', ['log.retention.ms', SET, '1']), 'NONE', [[2], [2]]],
+  ])('clears eligible leader replicas only where it changes: %s', (_, requested, code, elrs) => {
+    const harness = new ControllerHarness().withElr().withBrokers(1, 2);
+    for (const topic of ['t', 'u']) harness.createTopic(topic, [1, 2]);
+    harness.heartbeat(2, { wantFence: true });
+    expect(errorOf(harness, requested)).toBe(code);
+    expect(['t', 'u'].map((topic) => harness.partition(topic).elr)).toEqual(elrs);
+  });
+
+  test('is an ordinary config without eligible leader replicas', () => {
+    const harness = setUp();
+    const set = () => alter(harness, resource(BROKER, '1', [NAME, SET, '2']));
+    expect(harness.recordsDuring(set)).toEqual([config(BROKER, '1', NAME, '2')]);
+  });
+});
+
+describe('cordoned.log.dirs', () => {
+  const cordon = (value: string | null) =>
+    resource(
+      BROKER,
+      '1',
+      ['log.retention.ms', SET, '1'],
+      ['cordoned.log.dirs', value === null ? DELETE : SET, value],
+    );
+
+  test('needs metadata.version 30, unlike other configs', () => {
+    const old = new ControllerHarness({}, 29);
+    expect(errorOf(old, cordon('/a'))).toBe('INVALID_CONFIG');
+    expect(errorOf(old, resource(BROKER, '1', ['log.retention.ms', SET, '1']))).toBe('NONE');
+    expect(errorOf(new ControllerHarness({}, 30), cordon('/a'))).toBe('NONE');
+  });
+
+  test('can only shrink if the client is connected to the controller', () => {
+    const harness = setUp();
+    alter(harness, cordon('/a,/b'));
+    harness.client = { isDirect: true };
+    expect(errorOf(harness, cordon('/a,/c'))).toBe('INVALID_CONFIG');
+    expect(errorOf(harness, cordon('/b'))).toBe('NONE');
+    expect(errorOf(harness, cordon(null))).toBe('NONE');
+    expect(errorOf(harness, resource(BROKER, '1'))).toBe('NONE');
+    expect(errorOf(harness, resource(BROKER, '9'))).toBe('BROKER_ID_NOT_REGISTERED');
   });
 });

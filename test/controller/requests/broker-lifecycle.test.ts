@@ -1,3 +1,6 @@
+import { FEATURES_TO_REGISTER } from '../../../src/metadata/features';
+import { RESOURCE_TYPES } from '../../../src/metadata/image/config-resources';
+import { DIRECTORY_MIGRATING } from '../../../src/metadata/image/topics';
 import { AllocateProducerIds } from '../../../src/protocol/apis/allocate-producer-ids';
 import { AssignReplicasToDirs } from '../../../src/protocol/apis/assign-replicas-to-dirs';
 import { ControllerRegistration } from '../../../src/protocol/apis/controller-registration';
@@ -5,12 +8,16 @@ import { UnregisterBroker } from '../../../src/protocol/apis/unregister-broker';
 import { UnregisterController } from '../../../src/protocol/apis/unregister-controller';
 import { UpdateFeatures } from '../../../src/protocol/apis/update-features';
 import { errorName } from '../../../src/protocol/errors';
-import { uuid } from '../../metadata/record-builders';
-import { ControllerHarness } from '../controller-harness';
+import { config, level, uuid } from '../../metadata/record-builders';
+import { ControllerHarness, names } from '../controller-harness';
 
 const features = (min: number, max: number, name = 'metadata.version') => [
   { name, minSupportedVersion: min, maxSupportedVersion: max },
 ];
+
+const directories = (count: number) => Array.from({ length: count }, (_, index) => uuid(index));
+
+const idOfNumber = (number: number) => Buffer.alloc(16).fill(number, 15).toString('base64url');
 
 describe('registration', () => {
   test('uses the offset of the record as broker epoch and leaves the broker fenced', () => {
@@ -47,6 +54,13 @@ describe('registration', () => {
       'a reserved log directory id',
       { logDirs: ['AAAAAAAAAAAAAAAAAAAAAQ'] },
       'INVALID_REGISTRATION',
+    ],
+    ['the last reserved id', { logDirs: [uuid(1), idOfNumber(99)] }, 'INVALID_REGISTRATION'],
+    ['too many directories', { logDirs: directories(1001) }, 'INVALID_REGISTRATION'],
+    [
+      'a broker that needs a higher level',
+      { features: [...features(34, 35), ...features(0, 1, 'kraft.version')] },
+      'UNSUPPORTED_VERSION',
     ],
     ['a duplicate log directory id', { logDirs: [uuid(1), uuid(1)] }, 'INVALID_REGISTRATION'],
     ['the log directory id of another broker', { logDirs: [uuid(2001)] }, 'INVALID_REGISTRATION'],
@@ -126,41 +140,30 @@ describe('registration', () => {
     }
     expect(harness.warnings).toEqual(['unclean leader elected']);
   });
-});
 
-describe('a new controller', () => {
-  /** After how many milliseconds the new controller fences each broker that sends no heartbeats. */
-  const fencedAfterMs = (silentMs: number): number[] => {
-    const harness = new ControllerHarness().withBrokers(1, 2).newController(1, silentMs);
-    const startMs = harness.nowMs;
-    const fenced = new Map<number, number>();
-    for (let ms = 0; ms < 10_000; ms += 1) {
-      for (const id of [1, 2]) {
-        const isFenced = harness.image.broker(id)?.isFenced === true;
-        if (isFenced && !fenced.has(id)) fenced.set(id, harness.nowMs - startMs);
-      }
-      harness.advance(1);
-    }
-    return [1, 2].map((id) => fenced.get(id) ?? Number.NaN);
-  };
-
-  test('starts the session of the previous controller’s node when it last heard from it', () => {
-    expect(fencedAfterMs(0)).toEqual([9_001, 9_002]);
-    expect(fencedAfterMs(2_500)).toEqual([6_501, 9_001]);
+  test('accepts 1000 log directories, with ids from 100 on', () => {
+    const logDirs = [idOfNumber(100), ...directories(999)];
+    expect(new ControllerHarness().register(1, { logDirs }).errorCode).toBe(0);
   });
 
-  test('leaves that node at least half a session', () => {
-    expect(fencedAfterMs(60_000)).toEqual([4_501, 9_001]);
+  test('ignores log directories before metadata.version 17', () => {
+    const harness = new ControllerHarness({}, 16).withBrokers(1);
+    expect(harness.register(2, { logDirs: [] }).errorCode).toBe(0);
+    expect(harness.image.broker(1)?.directories).toEqual([]);
+    expect(harness.heartbeat(1, { offlineLogDirs: [uuid(2001)] }).isFenced).toBe(false);
+    harness.write(level('metadata.version', 33));
+    harness.heartbeat(1, { cordonedLogDirs: [] });
+    harness.createTopic('t', [1]);
+    expect(harness.partition('t').directories).toEqual([DIRECTORY_MIGRATING]);
   });
 
-  test('keeps that node unfenced if it sends a heartbeat in time', () => {
-    const harness = new ControllerHarness().withBrokers(1, 2).newController(1, 60_000);
-    harness.advance(4_000);
-    harness.heartbeat(1);
-    harness.advance(4_999);
-    harness.heartbeat(2);
-    harness.advance(2_000);
-    expect([1, 2].map((id) => harness.image.broker(id)?.isFenced)).toEqual([false, false]);
+  test('accepts only the controller’s own node while an unknown feature is finalized', () => {
+    const harness = new ControllerHarness().write(level('future.version', 1));
+    const capable = { features: [...FEATURES_TO_REGISTER, ...features(0, 1, 'future.version')] };
+    expect(names([harness.register(1), harness.register(2, capable)])).toEqual([
+      'NONE',
+      'UNSUPPORTED_VERSION',
+    ]);
   });
 });
 
@@ -286,50 +289,64 @@ describe('heartbeats', () => {
     expect(harness.records.length).toBe(before);
     expect(() => harness.createTopic('t', [1])).toThrow(/all its log directories are cordoned/);
   });
-});
 
-describe('controlled shutdown', () => {
-  test('waits until other brokers lead the partitions and all active brokers know it', () => {
-    const harness = new ControllerHarness().withBrokers(1, 2);
-    harness.createTopic('t', [1, 2]);
-    expect(harness.heartbeat(1, { wantShutDown: true })).toMatchObject({
-      isFenced: false,
-      shouldShutDown: false,
-    });
-    expect(harness.image.broker(1)?.isInControlledShutdown).toBe(true);
-    expect(harness.partition('t')).toMatchObject({ leader: 2, isr: [2] });
-    const moved = harness.records.length - 1;
-    harness.heartbeat(2, { currentMetadataOffset: moved - 1 });
-    expect(harness.heartbeat(1, { wantShutDown: true }).shouldShutDown).toBe(false);
-    harness.heartbeat(2, { currentMetadataOffset: moved });
-    expect(harness.heartbeat(1, { wantShutDown: true })).toMatchObject({
-      shouldShutDown: true,
-      isFenced: true,
-    });
-    expect(harness.image.broker(1)?.isFenced).toBe(true);
+  test.each([-1, 1])(
+    'with a broker epoch that differs by %d do not renew the session',
+    (difference) => {
+      const harness = new ControllerHarness().withBrokers(1);
+      harness.advance(9000);
+      const response = harness.heartbeat(1, { brokerEpoch: harness.epochOf(1) + difference });
+      expect(errorName(response.errorCode)).toBe('STALE_BROKER_EPOCH');
+      harness.advance(1);
+      expect(harness.image.broker(1)?.isFenced).toBe(true);
+    },
+  );
+
+  test('a broker gives up all its partitions before it is fenced, and is unfenced before it leads', () => {
+    const harness = new ControllerHarness().withElr().withBrokers(1);
+    harness.createTopic('t', [1], [1]);
+    const changes = (wantFence: boolean) =>
+      harness.recordsDuring(() => harness.heartbeat(1, { wantFence })).map(({ value }) => value);
+    expect(changes(true)).toMatchObject([{ leader: -1 }, { leader: -1 }, { fenced: 1 }]);
+    expect(changes(false)).toMatchObject([{ fenced: -1 }, { leader: 1 }, { leader: 1 }]);
   });
 
-  test('is allowed at once if the broker leads nothing or is fenced', () => {
-    const harness = new ControllerHarness().withBrokers(1, 2);
-    expect(harness.heartbeat(1, { wantShutDown: true }).shouldShutDown).toBe(true);
-    expect(harness.heartbeat(1, { wantShutDown: true }).shouldShutDown).toBe(true);
-    expect(harness.warnings).toEqual([]);
-  });
+  test.each([
+    ['2', []],
+    ['3', [3]],
+  ])(
+    'with min.insync.replicas=%s, fencing one of three replicas makes %j eligible',
+    (value, elr) => {
+      const harness = new ControllerHarness().withElr().withBrokers(1, 2, 3);
+      harness.createTopic('t', [1, 2, 3]);
+      harness.write(config(RESOURCE_TYPES.topic, 't', 'min.insync.replicas', value));
+      harness.heartbeat(3, { wantFence: true });
+      expect(harness.partition('t')).toMatchObject({ isr: [1, 2], elr });
+    },
+  );
 
-  test('leaves a partition with a single replica without a leader', () => {
+  test.each(['offlineLogDirs', 'cordonedLogDirs'])('can have at most 1000 %s', (field) => {
     const harness = new ControllerHarness().withBrokers(1);
-    harness.createTopic('t', [1]);
-    expect(harness.heartbeat(1, { wantShutDown: true }).shouldShutDown).toBe(false);
-    expect(harness.partition('t')).toMatchObject({ leader: -1, isr: [1] });
-    expect(harness.heartbeat(1, { wantShutDown: true }).shouldShutDown).toBe(true);
+    const responses = [1000, 1001].map((count) =>
+      harness.heartbeat(1, { [field]: directories(count) }),
+    );
+    expect(names(responses)).toEqual(['NONE', 'INVALID_REQUEST']);
   });
 
-  test('a broker that is shutting down gets no new replicas', () => {
-    const harness = new ControllerHarness().withBrokers(1, 2);
-    harness.createTopic('t', [1, 2]);
-    harness.heartbeat(1, { wantShutDown: true });
-    harness.createTopic('later', [1, 2]);
-    expect(harness.partition('later')).toMatchObject({ leader: 2, isr: [2] });
+  test('each change of the cordoned directories is recorded, and one other directory is enough', () => {
+    const harness = new ControllerHarness();
+    harness.register(1, { logDirs: directories(3) });
+    for (const ids of [[0], [0, 1], [0, 2], [2], []]) {
+      harness.heartbeat(1, { cordonedLogDirs: ids.map(uuid) });
+      expect(harness.image.broker(1)?.cordonedDirectories).toEqual(ids.map(uuid));
+      expect(() => harness.createTopic(`t${ids.join('')}`, [1])).not.toThrow();
+    }
+  });
+
+  test('cordoned directories are ignored before metadata.version 30', () => {
+    const harness = new ControllerHarness({}, 29).withBrokers(1);
+    const cordonedLogDirs = [uuid(2001)];
+    expect(harness.recordsDuring(() => harness.heartbeat(1, { cordonedLogDirs }))).toEqual([]);
   });
 });
 
@@ -337,7 +354,10 @@ describe('unregistration', () => {
   test('removes the broker from all ISRs and leaders', () => {
     const harness = new ControllerHarness().withBrokers(1, 2);
     harness.createTopic('t', [1, 2]);
-    expect(harness.request(UnregisterBroker, { brokerId: 1 }).errorCode).toBe(0);
+    expect(harness.request(UnregisterBroker, { brokerId: 1 })).toMatchObject({
+      errorCode: 0,
+      errorMessage: null,
+    });
     expect(harness.image.broker(1)).toBeUndefined();
     expect(harness.partition('t')).toMatchObject({ leader: 2, isr: [2], replicas: [1, 2] });
     const again = harness.request(UnregisterBroker, { brokerId: 1 });
@@ -353,15 +373,28 @@ describe('unregistration', () => {
       listeners: [{ name: 'CONTROLLER', host: 'h', port: 9093, securityProtocol: 0 }],
       features: features(7, 33),
     };
-    expect(harness.request(ControllerRegistration, registration).errorCode).toBe(0);
+    const listeners = [{ name: 'X', host: 'h', port: 1, securityProtocol: 9 }];
+    const invalid = harness.request(ControllerRegistration, { ...registration, listeners });
+    expect(errorName(invalid.errorCode)).toBe('INVALID_REGISTRATION');
+    const success = { errorCode: 0, errorMessage: null };
+    expect(harness.request(ControllerRegistration, registration)).toMatchObject(success);
+    expect(harness.image.controllers.get(7)?.isZooKeeperMigrationReady).toBe(false);
     expect(harness.image.controllers.get(7)?.endpoints[0]?.port).toBe(9093);
-    expect(harness.request(UnregisterController, { controllerId: 7 }).errorCode).toBe(0);
+    expect(harness.request(UnregisterController, { controllerId: 7 })).toMatchObject(success);
     const again = harness.request(UnregisterController, { controllerId: 7 });
     expect(errorName(again.errorCode)).toBe('CONTROLLER_ID_NOT_REGISTERED');
     const old = new ControllerHarness({}, 14);
     expect(errorName(old.request(ControllerRegistration, registration).errorCode)).toBe(
       'UNSUPPORTED_VERSION',
     );
+  });
+
+  test.each([
+    ['the active controller', 1, 33, 'INVALID_REQUEST'],
+    ['a controller before metadata.version 33', 7, 32, 'UNSUPPORTED_VERSION'],
+  ])('of %s is rejected', (_, controllerId, version, code) => {
+    const harness = new ControllerHarness({}, version);
+    expect(errorName(harness.request(UnregisterController, { controllerId }).errorCode)).toBe(code);
   });
 });
 

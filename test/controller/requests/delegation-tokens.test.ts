@@ -35,6 +35,7 @@ describe('CreateDelegationToken', () => {
     const response = create(harness, [user('bob')]);
     expect(response).toMatchObject({
       errorCode: 0,
+      principalType: 'User',
       principalName: 'alice',
       tokenRequesterPrincipalName: 'alice',
       expiryTimestampMs: BigInt(DAY_MS),
@@ -67,6 +68,7 @@ describe('CreateDelegationToken', () => {
   test('limits the lifetime to the requested one, and to that of the settings', () => {
     const harness = new ControllerHarness();
     expect(create(harness, [], 5n)).toMatchObject({ maxTimestampMs: 5n, expiryTimestampMs: 5n });
+    expect(create(harness, [], 0n).maxTimestampMs).toBe(BigInt(7 * DAY_MS));
     const greatest = 2n ** 63n - 1n;
     expect(create(harness, [], greatest).maxTimestampMs).toBe(BigInt(7 * DAY_MS));
   });
@@ -80,6 +82,17 @@ describe('CreateDelegationToken', () => {
     const harness = new ControllerHarness({ delegationTokens }, metadataVersion);
     expect(errorName(create(harness, renewers).errorCode)).toBe(error);
     expect(harness.image.tokensById.size).toBe(0);
+  });
+
+  test('omits the requester in version 2, which has no field for it', () => {
+    const request = {
+      ownerPrincipalType: null,
+      ownerPrincipalName: null,
+      renewers: [],
+      maxLifetimeMs: -1n,
+    };
+    const response = new ControllerHarness().request(CreateDelegationToken, request, 2);
+    expect(response).toMatchObject({ principalName: 'ANONYMOUS', tokenRequesterPrincipalName: '' });
   });
 });
 
@@ -111,10 +124,15 @@ describe('RenewDelegationToken', () => {
 });
 
 describe('ExpireDelegationToken', () => {
-  test('removes the token at once if the period is negative', () => {
+  test('cannot revive a token, and removes it at once only if the period is negative', () => {
     const harness = new ControllerHarness();
     const { hmac } = create(harness);
-    expect(expire(harness, hmac, -1n)).toMatchObject({ errorCode: 0, expiryTimestampMs: 0n });
+    harness.advance(5);
+    expire(harness, hmac, 0n);
+    expect([...harness.image.tokensById.values()]).toMatchObject([{ expirationTimestampMs: 5n }]);
+    harness.advance(1);
+    expect(errorName(expire(harness, hmac, 9n).errorCode)).toBe('DELEGATION_TOKEN_EXPIRED');
+    expect(expire(harness, hmac, -1n)).toMatchObject({ errorCode: 0, expiryTimestampMs: 6n });
     expect(harness.image.tokensById.size).toBe(0);
   });
 
@@ -134,4 +152,50 @@ test('the controller removes expired tokens', () => {
   create(harness);
   harness.advance(HOUR_MS);
   expect(harness.image.tokensById.size).toBe(1);
+});
+
+test('the controller looks for expired tokens once per interval', () => {
+  const harness = new ControllerHarness();
+  harness.advance(HOUR_MS);
+  create(harness, [], 5n);
+  harness.advance(HOUR_MS - 1);
+  expect(harness.image.tokensById.size).toBe(1);
+  harness.advance(1);
+  expect(harness.image.tokensById.size).toBe(0);
+});
+
+describe.each([
+  ['renewing', renew],
+  ['expiring', expire],
+])('%s a token', (_, change) => {
+  test('needs its exact secret, and changes no other token', () => {
+    const harness = new ControllerHarness();
+    create(harness);
+    const { hmac, tokenId } = create(harness);
+    for (const wrong of [hmac.subarray(0, -1), Buffer.alloc(hmac.length)]) {
+      expect(errorName(change(harness, wrong, 5n).errorCode)).toBe('DELEGATION_TOKEN_NOT_FOUND');
+    }
+    expect(harness.recordsDuring(() => change(harness, hmac, 5n))).toMatchObject([
+      { value: { tokenId } },
+    ]);
+    expect(harness.image.tokensById.get(tokenId)?.expirationTimestampMs).toBe(5n);
+  });
+
+  test('is refused while tokens are disabled', () => {
+    const delegationTokens = { ...SETTINGS.delegationTokens, secretKey: '' };
+    const response = change(new ControllerHarness({ delegationTokens }), Buffer.alloc(64), 5n);
+    expect(errorName(response.errorCode)).toBe('DELEGATION_TOKEN_AUTH_DISABLED');
+  });
+
+  test('that somebody else requested is allowed for its owner', () => {
+    const harness = new ControllerHarness();
+    const { hmac } = harness.request(CreateDelegationToken, {
+      ownerPrincipalType: 'User',
+      ownerPrincipalName: 'bob',
+      renewers: [],
+      maxLifetimeMs: -1n,
+    });
+    harness.principal = 'User:bob';
+    expect(change(harness, hmac, 5n).errorCode).toBe(0);
+  });
 });

@@ -96,6 +96,8 @@ describe('CreateTopics', () => {
     const shown = new Map(result?.configs?.map((config) => [config.name, config]));
     expect(shown.get('retention.ms')).toMatchObject({ value: '5', configSource: 1 });
     expect(shown.get('segment.bytes')).toMatchObject({ value: '1073741824', configSource: 5 });
+    expect(result?.configs?.map(({ name }) => name)).toEqual([...shown.keys()].sort());
+    expect(shown.get('retention.ms')).toMatchObject({ readOnly: false, isSensitive: false });
     expect(shown.has('internal.segment.bytes')).toBe(false);
   });
 
@@ -123,6 +125,14 @@ describe('CreateTopics', () => {
 
   test.each<[string, Asked, string, RegExp]>([
     ['an empty name', newTopic(''), 'INVALID_TOPIC_EXCEPTION', /the empty string is not allowed/],
+    ['a dot', newTopic('.'), 'INVALID_TOPIC_EXCEPTION', /is not allowed/],
+    ['a path', newTopic('a/b'), 'INVALID_TOPIC_EXCEPTION', /ASCII alphanumerics/],
+    [
+      '-2 replicas',
+      newTopic('t', { replicationFactor: -2 }),
+      'INVALID_REPLICATION_FACTOR',
+      /larger than 0/,
+    ],
     ['two dots', newTopic('..'), 'INVALID_TOPIC_EXCEPTION', /'..' is not allowed/],
     [
       'a name that is too long',
@@ -209,7 +219,7 @@ describe('CreateTopics', () => {
   test.each<[string, readonly (readonly [number, readonly number[]])[], RegExp]>([
     ['no brokers', [[0, []]], /empty replica list/],
     ['an unknown broker', [[0, [1, 9]]], /includes broker 9, but no such broker is registered/],
-    ['a duplicate broker', [[0, [1, 1]]], /includes the broker 1 more than once/],
+    ['a duplicate broker', [[0, [1, 2, 1]]], /includes the broker 1 more than once/],
     [
       'a duplicate partition',
       [
@@ -285,6 +295,52 @@ describe('CreateTopics', () => {
     expect(names(results)).toEqual(['POLICY_VIOLATION', 'POLICY_VIOLATION']);
     expect(harness.image.topicCount).toBe(0);
   });
+
+  test('accepts a name of 249 characters, and returns the default configs in order', () => {
+    const [result] = create(
+      new ControllerHarness().withBrokers(1),
+      newTopic('aZ9._-'.padEnd(249, 'x')),
+    );
+    expect(result?.errorCode).toBe(0);
+    const shown = result?.configs?.map(({ name }) => name) ?? [];
+    expect(shown).toEqual([...shown].sort());
+  });
+
+  test('accepts assignments in any order', () => {
+    const harness = new ControllerHarness().withBrokers(0, 1);
+    const assignments = [1, 0].map((id) => ({ partitionIndex: id, brokerIds: [id] }));
+    create(harness, newTopic('t', { numPartitions: -1, replicationFactor: -1, assignments }));
+    expect(harness.partition('t', 1).replicas).toEqual([1]);
+  });
+
+  test.each([{ wantShutDown: true }, { cordonedLogDirs: [uuid(2001)] }])(
+    'places no replica on a broker that reports %j',
+    (heartbeat) => {
+      const harness = new ControllerHarness().withBrokers(1, 2);
+      harness.createTopic('old', [1]);
+      harness.heartbeat(1, heartbeat);
+      const results = create(harness, newTopic('t'), newTopic('u', { replicationFactor: 2 }));
+      expect(names(results)).toEqual(['NONE', 'INVALID_REPLICATION_FACTOR']);
+      expect(harness.partition('t').replicas).toEqual([2]);
+    },
+  );
+
+  test.each<[number[], Partial<Asked>, number, number, string]>([
+    [[1, 2], {}, 1, 2, 'compact'],
+    [[1, 2, 3, 4], { configs: [{ name: 'flush.ms', value: '1' }] }, 1, 3, 'compact'],
+    [[1, 2], { numPartitions: 2, replicationFactor: 1 }, 2, 1, 'compact'],
+    [[1, 2], { assignments: [{ partitionIndex: 0, brokerIds: [2] }] }, 1, 1, 'compact'],
+    [[1], { configs: [{ name: 'cleanup.policy', value: 'delete' }] }, 1, 1, 'delete'],
+  ])(
+    'gives _schemas on brokers %j the defaults of a registry, except for %j',
+    (brokers, asked, numPartitions, replicationFactor, policy) => {
+      const harness = new ControllerHarness({ numPartitions: 5 }).withBrokers(...brokers);
+      const topic = newTopic('_schemas', { numPartitions: -1, replicationFactor: -1, ...asked });
+      expect(create(harness, topic)).toMatchObject([{ numPartitions, replicationFactor }]);
+      const configs = harness.image.configOf({ type: 'topic', name: '_schemas' });
+      expect(configs.get('cleanup.policy')).toBe(policy);
+    },
+  );
 });
 
 describe('CreatePartitions', () => {
@@ -361,6 +417,33 @@ describe('CreatePartitions', () => {
     const growth = { name: 't', count: 3, assignments: null };
     expect(names(grow(three(), growth, growth))).toEqual(['INVALID_REQUEST']);
   });
+
+  test('follows an assignment, unless it only validates', () => {
+    const harness = three();
+    const growth = { name: 't', count: 3, assignments: [{ brokerIds: [3, 1] }] };
+    expect(
+      harness.recordsOf(CreatePartitions, { topics: [growth], timeoutMs: 1, validateOnly: true }),
+    ).toEqual([]);
+    harness.heartbeat(3, { wantFence: true });
+    expect(names(grow(harness, growth))).toEqual(['NONE']);
+    expect(harness.partition('t', 2)).toMatchObject({ replicas: [3, 1], isr: [1], leader: 1 });
+  });
+
+  test('needs an active broker, as CreateTopics does, also after a failover', () => {
+    const before = new ControllerHarness().withBrokers(1);
+    before.createTopic('t', [1]);
+    before.heartbeat(1, { wantShutDown: true });
+    for (const harness of [before, before.newController()]) {
+      const placed = [
+        ...grow(harness, { name: 't', count: 2, assignments: null }),
+        ...create(harness, newTopic('u')),
+      ];
+      expect(names(placed)).toEqual(['INVALID_REPLICATION_FACTOR', 'INVALID_REPLICATION_FACTOR']);
+      const assigned = grow(harness, { name: 't', count: 2, assignments: [{ brokerIds: [1] }] });
+      expect(names(assigned)).toEqual(['INVALID_REPLICA_ASSIGNMENT']);
+      expect(assigned[0]?.errorMessage).toContain('partition 1 are fenced');
+    }
+  });
 });
 
 describe('DeleteTopics', () => {
@@ -430,7 +513,7 @@ describe('DeleteTopics', () => {
     const off = new ControllerHarness({ deleteTopicEnable: false }).withBrokers(1);
     off.createTopic('a', [1]);
     expect(
-      names(off.request(DeleteTopics, { topicNames: ['a'], timeoutMs: 1 }, 5).responses),
+      names(off.request(DeleteTopics, { topicNames: ['a'], timeoutMs: 1 }, 3).responses),
     ).toEqual(['TOPIC_DELETION_DISABLED']);
     expect(
       names(off.request(DeleteTopics, { topicNames: ['a'], timeoutMs: 1 }, 2).responses),
@@ -442,5 +525,14 @@ describe('DeleteTopics', () => {
     harness.createTopic('a.b', [1]);
     harness.request(DeleteTopics, { topicNames: ['a.b'], timeoutMs: 1 }, 5);
     expect(harness.createTopic('a_b', [1])).not.toBe('');
+  });
+
+  test('rejects a duplicate id and the name of its topic, and deletes the other topics', () => {
+    const harness = two();
+    const byId = ['a', 'a', 'b'].map((name) => ({ name: null, topicId: harness.topicIdOf(name) }));
+    const topics = [...byId, { name: 'a', topicId: ZERO }];
+    const { responses } = harness.request(DeleteTopics, { topics, timeoutMs: 1 });
+    expect(names(responses)).toEqual(['INVALID_REQUEST', 'INVALID_REQUEST', 'NONE']);
+    expect([...harness.image.topics()]).toMatchObject([{ name: 'a' }]);
   });
 });

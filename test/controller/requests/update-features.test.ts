@@ -1,10 +1,11 @@
 import { activationRecords } from '../../../src/controller/activation';
 import { RESOURCE_TYPES } from '../../../src/metadata/image/config-resources';
 import { type MetadataRecord, metadataRecord } from '../../../src/metadata/records/metadata-record';
+import { ControllerRegistration } from '../../../src/protocol/apis/controller-registration';
 import { IncrementalAlterConfigs } from '../../../src/protocol/apis/incremental-alter-configs';
 import { UpdateFeatures } from '../../../src/protocol/apis/update-features';
 import { errorName } from '../../../src/protocol/errors';
-import { level } from '../../metadata/record-builders';
+import { config, level, uuid } from '../../metadata/record-builders';
 import { ControllerHarness } from '../controller-harness';
 
 const update = (
@@ -91,6 +92,8 @@ describe('UpdateFeatures', () => {
     ['nonsense', 0, 2, /There is no such feature/],
     ['metadata.version', -1, 1, /cannot be less than 0/],
     ['metadata.version', 33, 0, /does not support the given upgrade type/],
+    ['metadata.version', 33, 4, /does not support the given upgrade type/],
+    ['metadata.version', 6, 1, /only supports versions 7-33/],
     ['kraft.version', 0, 2, /Can't downgrade the version of this feature/],
   ])('rejects %s level %d with upgrade type %d', (feature, maxLevel, type, message) => {
     const harness = new ControllerHarness().withBrokers(1);
@@ -200,6 +203,70 @@ describe('UpdateFeatures', () => {
       { feature: 'metadata.version', errorCode: 0 },
     ]);
     expect(harness.request(UpdateFeatures, request, 2).results).toEqual([]);
+  });
+
+  test.each([
+    [true, 28],
+    [false, 29],
+  ])(
+    'in version 0, a downgrade with allowDowngrade=%s leaves level %d',
+    (allowDowngrade, result) => {
+      const harness = new ControllerHarness(STRICT, 29);
+      const featureUpdates = [{ feature: 'metadata.version', maxVersionLevel: 28, allowDowngrade }];
+      harness.request(UpdateFeatures, { featureUpdates }, 0);
+      expect(harness.image.metadataVersion).toBe(result);
+    },
+  );
+
+  test('accepts the current kraft.version without asking raft', () => {
+    const harness = new ControllerHarness();
+    harness.kraftError = 'INVALID_UPDATE_VERSION';
+    expect(update(harness, 'kraft.version', 1)).toBe('NONE ');
+  });
+
+  test('applies all updates or none, and one can provide what another requires', () => {
+    const harness = new ControllerHarness({ given: new Map([['min.insync.replicas', '2']]) }, 21);
+    const both = (maxVersionLevel: number) => ({
+      featureUpdates: [
+        { feature: 'metadata.version', maxVersionLevel },
+        { feature: ELR, maxVersionLevel: 1 },
+      ],
+    });
+    expect(harness.recordsOf(UpdateFeatures, both(22))).toEqual([]);
+    expect(harness.recordsOf(UpdateFeatures, { ...both(23), validateOnly: true })).toEqual([]);
+    expect(harness.recordsOf(UpdateFeatures, both(23))).toEqual([
+      config(RESOURCE_TYPES.broker, '', 'min.insync.replicas', '2'),
+      level('metadata.version', 23),
+      level(ELR, 1),
+    ]);
+  });
+
+  test('enabling eligible leader replicas leaves the configs of topics alone', () => {
+    const harness = new ControllerHarness().withElr().withBrokers(1);
+    harness.createTopic('t', [1]);
+    harness.write(config(RESOURCE_TYPES.topic, 't', 'min.insync.replicas', '1'));
+    expect(harness.recordsDuring(() => update(harness, ELR, 1))).toEqual([level(ELR, 1)]);
+  });
+
+  test('needs the support of all other voters, once controllers can register', () => {
+    const harness = new ControllerHarness({}, 14).withBrokers(1);
+    harness.voters = [1, 2, 3];
+    const register = (controllerId: number, maxSupportedVersion: number) =>
+      harness.request(ControllerRegistration, {
+        controllerId,
+        incarnationId: uuid(controllerId),
+        zkMigrationReady: false,
+        listeners: [],
+        features: [{ name: 'metadata.version', minSupportedVersion: 7, maxSupportedVersion }],
+      });
+    expect(update(harness, 'metadata.version', 15)).toBe('NONE ');
+    // The active controller knows its own levels, so its old registration does not count.
+    register(1, 15);
+    register(2, 33);
+    expect(update(harness, 'metadata.version', 20)).toMatch(/controller 3 has not registered/);
+    register(3, 20);
+    expect(update(harness, 'metadata.version', 21)).toMatch(/Controller 3 only supports/);
+    expect(update(harness, 'metadata.version', 20)).toBe('NONE ');
   });
 });
 
