@@ -303,7 +303,8 @@
   A commits: topics [name t, partitions [partitionIndex 0]]
   + offset g t-0 5 (version 1)
   g is Empty 0 []
-> time 100d
+> set offsets.retention.minutes=1
+> time 1h
 > A fetches
   A fetches: groupId g, topics [name t, partitions [partitionIndex 0, committedOffset 5, committedLeaderEpoch -1]]
 

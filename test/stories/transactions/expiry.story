@@ -79,7 +79,8 @@
   B commits: ok 1001/1
   + B PrepareCommit 1001/1 [t-1] client 2
   marker to t-1: commit 1001/1 of term 1, version 2
-> time 8d
+> wall +8d
+> time 1h
 > A describes
   A describes: Ongoing 1000/0 [t-0] timeout 1728000000, began once
 > B describes id=B
