@@ -2,6 +2,7 @@ import { ZERO_UUID } from '../../src/base/ids';
 import { offsetRecord } from '../../src/group/offset-record';
 import type { GroupRecord } from '../../src/group/records';
 import { EXPIRATION_TIMER } from '../../src/group/timers';
+import { PART_BYTES } from '../../src/state-machine/machine';
 import { GroupStory } from '../support/group-story';
 import { testSettings } from '../support/settings';
 
@@ -127,6 +128,21 @@ test.each([
   await clock.advance(100);
   expect(machine.decider.expiration).toBeUndefined();
 });
+
+test.each(['time 11min', 'topic t'])(
+  'after "%s", groups share the size of a batch',
+  async (input) => {
+    const nameBytes = 10_000;
+    const story = storyOf(
+      names(4).map((name) => name.padEnd(nameBytes)),
+      10,
+    );
+    const batches = watchBatches(story);
+    await story.runInput(input);
+    expect(Math.max(...batches) * nameBytes).toBeGreaterThan(PART_BYTES / 2);
+    expect(Math.max(...batches) * nameBytes).toBeLessThan(PART_BYTES + 2 * nameBytes);
+  },
+);
 
 test('the search skips a group that was deleted during a pause', async () => {
   const story = storyOf(names(3), 1);

@@ -20,6 +20,8 @@ async function storyOf(...records: GroupRecord[]): Promise<GroupStory> {
   return story;
 }
 
+const fieldsOf = (logLine: string): unknown => JSON.parse(logLine.slice(logLine.indexOf('{')));
+
 describe('a classic group', () => {
   const emptyGroup = (fields: Partial<ClassicGroup>) =>
     groupRecord({ ...newClassicGroup('g', -1), ...fields });
@@ -87,8 +89,23 @@ describe('a classic group', () => {
     await runInputs(runInput, 'A joins instance=a rebalance=12000', ...preparation);
     context.lines.length = 0;
     await runInput(input);
-    const logged = context.lines.map((line) => JSON.parse(line.slice(line.indexOf('{'))));
-    expect(logged).toContainEqual({ group: 'g', ...fields });
+    expect(context.lines.map(fieldsOf)).toContainEqual({ group: 'g', ...fields });
+  });
+
+  test('logs each change of its state, and nothing for heartbeats and commits', async () => {
+    const { runInput, context } = new GroupStory();
+    await runInputs(runInput, 'A joins version=3', 'A syncs assigns=A:t-0', 'A beats');
+    await runInputs(runInput, 'A commits t-0=1', 'A leaves', 'X deletes');
+    expect(context.lines.map(fieldsOf)).toMatchObject([
+      { memberId: 'A-1' },
+      { generation: 0, clientId: 'A' },
+      { generation: 1, members: 1, protocol: 'range', leader: 'A-1' },
+      { generation: 1, members: 1 },
+      { memberId: 'A-1' },
+      { generation: 1, clientId: 'A' },
+      { generation: 2 },
+      { group: 'g', offsets: 1 },
+    ]);
   });
 });
 
@@ -127,6 +144,17 @@ describe('a share group', () => {
     const { runInput } = await storyOf(...records);
     expect(await runInput('A joins')).toContain('A joins: INCONSISTENT_GROUP_PROTOCOL');
     expect(await runInput('A forgets t-0')).toContain('A forgets: GROUP_ID_NOT_FOUND');
+  });
+
+  test('is loaded together with classic groups', async () => {
+    const { runInput } = await storyOf(...records);
+    await runInputs(
+      runInput,
+      'A joins version=3 group=h',
+      'A syncs group=h',
+      'coordinator restarts',
+    );
+    expect(await runInput('time 10s')).toContain('h is Empty 2 []');
   });
 
   test('is deleted only once it has no topics with state', async () => {

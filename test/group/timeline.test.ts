@@ -157,6 +157,15 @@ describe('a consumer group', () => {
     ]);
   });
 
+  test('completes its rebalance if the last step also makes it a classic group', async () => {
+    const story = new ConsumerStory();
+    await play(story, 'A enters instance=a', 'B joins', 'A pings', 'A confirms', 'B joins');
+    await play(story, 'A exits temporarily', 'topic t 6', 'B joins');
+    const { last } = await play(story, 'C joins instance=a');
+    expect(story.machine.soft.classicGroup('g')?.state).toBe('Stable');
+    expect(last).toMatchObject({ isInterrupted: false, result: { epoch: 4, members: 2 } });
+  });
+
   test('reports new partitions without a member', async () => {
     const { last } = await play(new ConsumerStory(), 'A enters', 'topic t 6', 'A pings');
     expect(last).toMatchObject({ kind: 'topics_changed', causedBy: null, result: { epoch: 3 } });

@@ -186,3 +186,29 @@
 > B enters instance=a
   B: epoch 2, gets t:0+1+2+3
   g is Stable 2/2 [B@2 t:0+1+2+3]
+
+# an upgrade by a static member keeps an uneven assignment
+> given A joins instance=a; B joins; A joins; A syncs A=t:0+1+2 B=t:3
+  g is classic, Stable 2 [a-1 B-2]
+> C enters instance=a
+  C: epoch 2, gets t:0+1+2
+  g is Stable 2/2 [B-2@2 t:3; C@2 t:0+1+2]
+
+# a member that must rejoin again to confirm a revocation gets a new rebalance timeout
+> given A joins; A syncs A=t:0+1+2+3; B enters; A beats; A joins owns=t:0+1+2+3; time 1s
+  g is Reconciling 2/2 [A-1@1 t:0+1 revokes t:2+3; B@2 nothing waits -> t:2+3]
+> A beats
+  A: REBALANCE_IN_PROGRESS
+> timers
+  rebalance g A-1 in 15000 ms, session g A-1 in 10000 ms, session g B in 44000 ms
+
+# the records of an empty consumer group are removed before it becomes a classic group
+> given A enters; A exits; show records
+  g is Empty 3/3 []
+> B joins version=4
+  B: MEMBER_ID_REQUIRED
+  - ConsumerGroupTargetAssignmentMetadata g
+  - ConsumerGroupPartitionMetadata g
+  - ConsumerGroupMetadata g
+  + GroupMetadata g
+  g is classic, Empty 0 [B-1?]

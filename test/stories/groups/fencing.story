@@ -132,3 +132,7 @@
   A beats: UNKNOWN_MEMBER_ID
 > timers
   session g one-2 in 10000 ms
+
+# a member of a group that does not exist is unknown, whatever its protocols
+> A joins id=old protocols=
+  A joins: UNKNOWN_MEMBER_ID, memberId old

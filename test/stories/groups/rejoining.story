@@ -166,3 +166,9 @@
   B joins: generationId 3, protocolType consumer, protocolName range, leader one-4, memberId B-2
   D joins: generationId 3, protocolType consumer, protocolName range, leader one-4, memberId one-4, members [memberId B-2, metadata <t>; memberId one-4, groupInstanceId one, metadata <t>]
   g is CompletingRebalance 3 [B-2 one-4]
+
+# in strict mode, a rebalance does not wait for a member id that has been used
+> given set ottla.strict=true; A joins version=3; A syncs; B joins
+  g is Stable 1 [A-1 B-2?]
+> B joins
+  g is PreparingRebalance 1 [A-1 B-2(joining)]

@@ -202,3 +202,9 @@
   g is PreparingRebalance 2 [B-2 C-3(joining)]
 > timers
   join g in 50000 ms, session g B-2 in 20000 ms, session g C-3 in 290000 ms
+
+# a static member that restarts during a rebalance does not extend the wait for the others
+> given A joins version=3; B joins instance=one; time 4s; C joins instance=one
+  g is PreparingRebalance 1 [A-1 one-3(joining)]
+> timers
+  join g in 56000 ms, session g A-1 in 6000 ms, session g one-3 in 10000 ms
