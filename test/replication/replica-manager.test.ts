@@ -278,7 +278,7 @@ describe('while too many files are open', () => {
     broker.apply([changeRecord({ leader: 2 })]);
     expect(partition).toMatchObject({ isLeader: false, followerRole: undefined });
     await broker.world.advance(110);
-    expect(partition.followerRole?.leaderId).toBe(2);
+    expect([partition.followerRole?.leaderId, partition.lacksRole]).toEqual([2, false]);
   });
 });
 

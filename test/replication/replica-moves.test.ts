@@ -186,11 +186,15 @@ test('the quota delays the copy, and the controller learns only of a complete on
   expect([future()?.endOffset, broker.reportedDirs]).toEqual([4, [B]]);
 });
 
-test('a batch of more than a megabyte is copied too, without a pause', async () => {
+test('a batch of more than a megabyte is copied in its own turn, without a pause', async () => {
   const { broker, move, future } = await setUp();
   broker.partition.appendAsLeader(batchOf(1, 1000, { valueBytes: 1 << 20 }), false);
+  let endOffsetInBetween: number | undefined;
+  broker.machine.clock.nextTurn(() => {
+    endOffsetInBetween = future()?.endOffset;
+  });
   await move();
-  expect(future()?.endOffset).toBe(4);
+  expect([endOffsetInBetween, future()?.endOffset]).toEqual([3, 4]);
 });
 
 test('a repeated request keeps the copy, and one for the old directory deletes it', async () => {

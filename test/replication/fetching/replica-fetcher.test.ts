@@ -452,6 +452,14 @@ describe('fetchers', () => {
     await expectPause(follower, 50, 'main 0@0 1@0');
   });
 
+  test('do not use the express connection while the main one reconnects', async () => {
+    const follower = await Follower.start();
+    follower.connectDelayMs = 50;
+    await follower.respond([]);
+    follower.connectDelayMs = 0;
+    expect(await follower.publish(followed(1))).toEqual([]);
+  });
+
   test('have stopped only when nothing runs, and send nothing more', async () => {
     const follower = await Follower.start();
     follower.connectDelayMs = 50;
