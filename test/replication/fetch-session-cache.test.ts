@@ -521,7 +521,7 @@ test('of the old sessions in use, that of the consumer with the lowest id is evi
   expect([1, 2, 3].map((id) => begin(cache, id, 2, []).kind)).toEqual(['fetch', 'error', 'fetch']);
 });
 
-test('a waiting request reads an idle partition that changes, but not for its former replica', () => {
+test('a waiting request reads an idle partition when its current replica changes', () => {
   const cache = newCache();
   const [former, current] = [purgatory.newWatchers(), purgatory.newWatchers()];
   opened(begin(cache, 0, 0, [wanted(0)])).finish([result({ idleUntil: former })], at(0));

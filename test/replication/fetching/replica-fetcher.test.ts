@@ -2,6 +2,7 @@
 
 import { Errors } from '../../../src/protocol/errors';
 import { MAX_REUSED_RESPONSE_BYTES } from '../../../src/replication/fetching/leader-connection';
+import { CorruptLogError } from '../../../src/storage/errors';
 import { batchOf } from '../../storage/support';
 import {
   brokerRecord,
@@ -166,7 +167,7 @@ describe('while the main request waits', () => {
     expect(await follower.publish(followed(3))).toEqual(['express 3@0']);
   });
 
-  test('a new leader epoch is fetched at once, and records of the old request are dropped', async () => {
+  test('a new leader epoch is fetched at once, and the old response is dropped', async () => {
     const follower = await Follower.start();
     expect(await follower.publish(changeRecord({ leader: 2 }))).toEqual(['express 0@0']);
     expect(await follower.respond([FIRST])).toEqual(['main 0@0']);
@@ -182,7 +183,7 @@ describe('while the main request waits', () => {
     expect(await follower.respond([])).toEqual(['main -0']);
   });
 
-  test('a partition that this broker now leads gets no records, and leaves the session', async () => {
+  test('a partition that this broker leads gets no records and leaves the session', async () => {
     const follower = await Follower.start({ partitionCount: 2 });
     await follower.publish(changeRecord({ leader: SELF }));
     expect(await follower.respond([FIRST])).toEqual(['main -0']);
@@ -247,7 +248,7 @@ describe.each([
   ['a lost connection', CLOSED],
   ['a rejected request', Errors.INVALID_FETCH_SESSION_EPOCH],
 ])('after %s', (_, error) => {
-  test('the pause doubles until a success, and a new session begins with idle partitions', async () => {
+  test('the pause doubles until a success, and idle partitions then come first', async () => {
     const follower = await Follower.start({ partitionCount: 2 });
     await follower.respond([FIRST, { partitionIndex: 1 }]);
     for (const pauseMs of [20, 40, 80, 100]) {
@@ -283,6 +284,18 @@ test.each([
     expect(follower.disconnectedIds).toEqual(disconnectedIds);
   },
 );
+
+test('a corrupt log stops only its own partition, until the next leader epoch', async () => {
+  const follower = await Follower.start({ partitionCount: 2 });
+  jest.spyOn(follower.broker.log, 'appendAsFollower').mockImplementationOnce(() => {
+    throw new CorruptLogError('no batch');
+  });
+  expect(await follower.respond([FIRST, { ...FIRST, partitionIndex: 1 }])).toEqual(['main 1@1 -0']);
+  expect(await follower.advance(1000)).toEqual([]);
+  expect(await follower.publish(changeRecord({ leader: 2 }))).toEqual(['express 0@0']);
+  const errors = follower.broker.machine.lines.filter(({ level }) => level === 'error');
+  expect(errors).toMatchObject([{ fields: { topic: 't', partition: 0 } }]);
+});
 
 test('a bug is reported and stops the fetcher', async () => {
   const follower = await Follower.start();

@@ -147,7 +147,7 @@ test('a proposed member does not count for min.insync.replicas before a write', 
   expect(partition.allAcksResult(2)).toBe(Errors.NONE);
 });
 
-test('a follower that lags for too long is proposed for removal, but counts until the image', async () => {
+test('a lagging follower is proposed for removal, but counts until the image', async () => {
   const { world, partition, fetchAs, shrinkAfter, proposedIsrs, isrChanges, publish } = lead([
     SELF,
     2,
@@ -221,7 +221,7 @@ test('only the leader names followers from which consumers can read', () => {
   expect([...partition.inSyncFollowersAt(1n)]).toEqual([]);
 });
 
-test('a new log completes the writes that waited for the old one, which may then fail', async () => {
+test('a new log completes the writes of the old one, which may then fail', async () => {
   const { partition, machine, dir, world } = lead([SELF], { 'flush.messages': '1' });
   const { log } = setUp();
   log.appendAsLeader(batch(3), 4, 'client');

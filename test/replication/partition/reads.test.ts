@@ -94,7 +94,7 @@ test('a read exceeds its limit only for a first batch that it must return', () =
   expect(read(0, limited(0)).errorCode).toBe(Errors.OFFSET_OUT_OF_RANGE);
 });
 
-test('only read_committed consumers learn of aborted transactions, and only in their records', () => {
+test('only read_committed consumers learn of aborted transactions in their records', () => {
   const { partition, fetchAs, read } = fill();
   partition.appendAsCoordinator(markerBy(3, 0, 'abort', 0));
   fetchAs(2, 8);
