@@ -62,7 +62,7 @@ public final class OttlaNode {
   }
 
   public synchronized void startController(ControllerServer server) throws Exception {
-    if (!hasRole(ProcessRole.BrokerRole)) writeDirectoryId();
+    if (config.getBoolean("controller.quorum.auto.join.enable")) writeDirectoryId();
     if (!isRunning) restart(hasRole(ProcessRole.BrokerRole));
     server.socketServerFirstBoundPortFuture().complete(settings.controllerPort());
   }
@@ -128,7 +128,7 @@ public final class OttlaNode {
 
   /**
    * Kafka's test kit passes a controller its directory id in memory, and may have formatted the
-   * directory with another one. ottla reads the id from the disk.
+   * directory with another one. ottla reads the id from the disk, and joins the quorum with it.
    */
   private void writeDirectoryId() throws IOException {
     String dir = config.metadataLogDir();
