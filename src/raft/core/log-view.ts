@@ -113,7 +113,7 @@ export class LogView {
     this.#epochs.length = 0;
     this.#startOffset = id.offset;
     this.#endOffset = id.offset;
-    this.#removeEpochsBefore(id);
+    this.#removeSnapshotsBefore(id);
   }
 
   /** Everything before this snapshot was deleted. */
@@ -131,7 +131,7 @@ export class LogView {
       if (id.offset < this.#endOffset)
         this.#epochs.unshift({ epoch: first.epoch, startOffset: id.offset });
     }
-    this.#removeEpochsBefore(id);
+    this.#removeSnapshotsBefore(id);
   }
 
   /** The last epoch up to and including `epoch`, and its end offset. */
@@ -182,7 +182,7 @@ export class LogView {
     return { epoch: lower?.epoch ?? epoch, offset: higher.startOffset };
   }
 
-  #removeEpochsBefore(id: OffsetAndEpoch): void {
+  #removeSnapshotsBefore(id: OffsetAndEpoch): void {
     this.#snapshots = this.#snapshots.filter((known) => compareOffsetAndEpoch(known, id) >= 0);
   }
 }
