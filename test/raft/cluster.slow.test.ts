@@ -2,7 +2,8 @@ import { diskError } from '../../src/platform/disk/disk-error';
 import type { Disk, DiskFile, OpenMode } from '../../src/platform/platform';
 import { StorageError, TooManyOpenFilesError } from '../../src/storage/errors';
 import type { FaultyDisk } from '../storage/faulty-disk';
-import { QuorumCluster, voterOf } from './quorum-cluster';
+import { voterOf } from './core/messages';
+import { QuorumCluster } from './quorum-cluster';
 
 /** Three nodes. One is stopped, and the others have deleted the records that it needs next. */
 async function withNodeFarBehind() {

@@ -4,7 +4,7 @@ import { NetworkClient } from '../../src/client/network-client';
 import type { Disk } from '../../src/platform/platform';
 import { RaftClient } from '../../src/raft/client';
 import type { FetchRequest } from '../../src/raft/core/messages';
-import { type Destination, type Voter, voterSet } from '../../src/raft/core/voter-set';
+import { type Destination, voterSet } from '../../src/raft/core/voter-set';
 import { encodeSnapshot, RawSnapshotWriter } from '../../src/raft/log/snapshots';
 import type { QuorumSettings } from '../../src/raft/options';
 import { PeerNetworkChannel } from '../../src/raft/wire/network-channel';
@@ -25,6 +25,7 @@ import { LogDir } from '../../src/storage/log-dir/log-dir';
 import { FaultyDisk } from '../storage/faulty-disk';
 import { DEFAULT_QUORUM_SETTINGS, testSettings } from '../support/settings';
 import { type TestMachine, TestWorld } from '../support/world';
+import { keyOf, voterOf } from './core/messages';
 import { StringListener, stringSerde } from './string-listener';
 
 const PORT = 9093;
@@ -108,7 +109,7 @@ export class QuorumCluster {
     const client = await world.outcome(
       RaftClient.open({
         platform: machine,
-        dir: new LogDir('/data', directoryOf(id)),
+        dir: new LogDir('/data', keyOf(id).directoryId),
         clusterId: 'cluster',
         nodeId: id,
         isController,
@@ -220,14 +221,5 @@ export class QuorumCluster {
     await this.world.outcome(partial.freeze());
   }
 }
-
-const directoryOf = (id: number): string => Buffer.alloc(16, id + 0x40).toString('base64url');
-
-export const voterOf = (id: number): Voter => ({
-  key: { id, directoryId: directoryOf(id) },
-  endpoints: [{ name: LISTENER, host: `host-${id}`, port: PORT }],
-  minKraftVersion: 0,
-  maxKraftVersion: 1,
-});
 
 const destination = (id: number): Destination => ({ id, host: `host-${id}`, port: PORT });
