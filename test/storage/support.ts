@@ -72,7 +72,10 @@ export function withDefaults(settings: Partial<LogSettings>): LogSettings {
   return { ...logSettings(topicSettings()), ...settings };
 }
 
-function logOptions(settings: Partial<LogSettings>, options: Partial<LogOptions> = {}): LogOptions {
+export function logOptions(
+  settings: Partial<LogSettings>,
+  options: Partial<LogOptions> = {},
+): LogOptions {
   return {
     ...PARTITION,
     path: PARTITION_PATH,

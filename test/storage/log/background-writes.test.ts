@@ -153,3 +153,18 @@ test.each([
     expect(choices).toEqual(expected);
   },
 );
+
+test('records do not count if the log directory went offline during their write', async () => {
+  const { fixture, log, finishAll } = await writing();
+  fixture.dir.fail('writing', new Error('broken'));
+  await finishAll();
+  expect(log.reportedEndOffset).toBe(0);
+});
+
+test('coordinators and followers start no write on another thread', async () => {
+  const { log, finishAll } = await writing();
+  await finishAll();
+  log.appendAsLeader(batchOf(1), 0, 'coordinator');
+  log.appendAsFollower(batchOf(1, 1, { baseOffset: 5 }));
+  expect(log.reportedEndOffset).toBe(6);
+});

@@ -1,6 +1,8 @@
 /** The start offsets of leader epochs, also after truncations. */
+
 import fc from 'fast-check';
 import { LeaderEpochCache } from '../../../src/storage/log/leader-epochs';
+import { batchOf } from '../support';
 
 const THREE = [
   { epoch: 1, startOffset: 10 },
@@ -113,4 +115,64 @@ test('recovered batches get the epochs they contain, whatever the checkpoint sai
       }
     }),
   );
+});
+
+test.each([
+  ['a newer epoch at the same offset', 6, 40, 2, 40],
+  ['the latest epoch at a lower offset', 5, 30, 2, 30],
+  ['an older epoch at a higher offset', 3, 50, 1, 20],
+  ['a newer epoch at a higher offset', 6, 50, 3, 50],
+])(
+  '%s makes the checkpoint outdated from the first change on',
+  (_, epoch, startOffset, kept, changedAt) => {
+    const epochs = new LeaderEpochCache(THREE);
+    epochs.assign(epoch, startOffset);
+    expect(epochs.entries).toEqual([...THREE.slice(0, kept), { epoch, startOffset }]);
+    expect(epochs.hasUnsavedChangesBelow(changedAt)).toBe(false);
+    expect(epochs.hasUnsavedChangesBelow(changedAt + 1)).toBe(true);
+  },
+);
+
+test.each([
+  [0, true],
+  [39, true],
+  [40, false],
+  [41, false],
+])(
+  'after a truncation to %i, the checkpoint must be written even without new records: %s',
+  (endOffset, isOutdated) => {
+    const epochs = new LeaderEpochCache(THREE);
+    epochs.truncateFromEnd(endOffset);
+    expect(epochs.hasUnsavedChangesBelow(endOffset)).toBe(isOutdated);
+  },
+);
+
+test.each([
+  [11, [{ epoch: 1, startOffset: 11 }, ...THREE.slice(1)]],
+  [20, THREE.slice(1)],
+])('a start offset of %i changes the checkpoint', (startOffset, entries) => {
+  const epochs = new LeaderEpochCache(THREE);
+  epochs.truncateFromStart(startOffset);
+  expect(epochs.entries).toEqual(entries);
+  expect(epochs.hasUnsavedChanges).toBe(true);
+});
+
+test('batches that agree with the checkpoint change nothing', () => {
+  const epochs = new LeaderEpochCache(THREE);
+  epochs.assignFromRecovery(3, 25);
+  epochs.assign(5, 40);
+  expect(epochs.entries).toEqual(THREE);
+  expect(epochs.hasUnsavedChanges).toBe(false);
+});
+
+test('fetched batches start their epochs, unless they have none', () => {
+  const epochs = new LeaderEpochCache();
+  const batches = [-1, 0, 0, 2].map((leaderEpoch, index) =>
+    batchOf(2, 1, { leaderEpoch, baseOffset: 2 * index }),
+  );
+  epochs.assignFromBatches(Buffer.concat(batches));
+  expect(epochs.entries).toEqual([
+    { epoch: 0, startOffset: 2 },
+    { epoch: 2, startOffset: 6 },
+  ]);
 });

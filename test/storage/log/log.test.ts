@@ -1,23 +1,23 @@
-/** One log: appending, reading, lookups, truncation, flushing, and disk failures. */
+/** One log: appending, rolling, truncation, its offsets, and closing. */
+import { InvariantError } from '../../../src/base/invariant';
+import { wallMs } from '../../../src/base/times';
 import { Errors } from '../../../src/protocol/errors';
 import { hasValidCrc } from '../../../src/protocol/records/batch';
 import { buildBatch } from '../../../src/protocol/records/builder';
-import { CorruptLogError, OffsetsOutOfOrderError, StorageError } from '../../../src/storage/errors';
 import {
-  EARLIEST_LOCAL_TIMESTAMP,
-  EARLIEST_PENDING_UPLOAD_TIMESTAMP,
-  EARLIEST_TIMESTAMP,
-  LATEST_TIERED_TIMESTAMP,
-  LATEST_TIMESTAMP,
-  type Log,
-  MAX_TIMESTAMP,
-} from '../../../src/storage/log/log';
+  CorruptLogError,
+  OffsetsOutOfOrderError,
+  StorageError,
+  TooManyOpenFilesError,
+} from '../../../src/storage/errors';
+import type { Log } from '../../../src/storage/log/log';
 import { FaultyDisk } from '../faulty-disk';
 import {
   batchBy,
   batchOf,
   bytesOf,
   headersOf,
+  markerBy,
   namesIn,
   offsetsOf,
   PARTITION_PATH,
@@ -25,20 +25,7 @@ import {
   StorageFixture,
   TOPIC_ID,
 } from '../support';
-
-const SMALL = {
-  segmentBytes: 1000,
-  indexIntervalBytes: 200,
-  fileDeleteDelayMs: 0,
-  retentionMs: -1,
-};
-
-function logOf(count: number, settings = SMALL): { fixture: StorageFixture; log: Log } {
-  const fixture = new StorageFixture();
-  const log = fixture.create(settings);
-  for (let at = 0; at < count; at++) log.appendAsLeader(batchOf(2, 1000 + at), 0, 'client');
-  return { fixture, log };
-}
+import { logOf, SMALL, watchedLog } from './support';
 
 describe('appending as leader', () => {
   test('writes offsets and leader epoch into the batch without changing its checksum', () => {
@@ -191,95 +178,6 @@ describe('rolling', () => {
   });
 });
 
-describe('reading', () => {
-  test('returns no batches at the end offset, and undefined outside the log', () => {
-    const { log } = logOf(3);
-    log.setHighWatermark(6);
-    log.increaseStartOffset(2);
-    expect(log.read(6, { maxBytes: 100 })).toMatchObject({ slice: undefined, nextOffset: 6 });
-    expect(log.read(7, { maxBytes: 100 })).toBeUndefined();
-    expect(log.read(1, { maxBytes: 100 })).toBeUndefined();
-  });
-
-  test('starts with the batch that contains the offset, even if that batch starts earlier', () => {
-    const { log } = logOf(3);
-    const read = log.read(3, { maxBytes: 10_000 });
-    expect(read).toMatchObject({ baseOffset: 2, nextOffset: 6 });
-    expect(headersOf(bytesOf(read)).map(({ baseOffset }) => baseOffset)).toEqual([2, 4]);
-  });
-
-  test('leaves out a batch that extends beyond the upper limit', () => {
-    const { log } = logOf(3);
-    const read = log.read(0, { maxBytes: 10_000, until: 3 });
-    expect(read).toMatchObject({ nextOffset: 2 });
-    expect(headersOf(bytesOf(read))).toHaveLength(1);
-    expect(log.read(2, { maxBytes: 10_000, until: 3 })?.slice).toBeUndefined();
-  });
-
-  test('reports that the first batch is larger than maxBytes', () => {
-    const { log } = logOf(3);
-    const size = headersOf(bytesOf(log.read(0, { maxBytes: 10_000 })))[0]?.sizeInBytes as number;
-    const tooLarge = { slice: undefined, isFirstBatchTooLarge: true, nextOffset: 0 };
-    expect(log.read(0, { maxBytes: size - 1 })).toMatchObject(tooLarge);
-    const read = log.read(0, { maxBytes: 0, atLeastOneBatch: true });
-    expect(read).toMatchObject({ sizeInBytes: size, nextOffset: 2, isFirstBatchTooLarge: false });
-    read?.slice?.release();
-  });
-
-  test('throws for a corrupt batch and leaves the log directory online', () => {
-    const { fixture, log } = logOf(3);
-    const file = fixture.disk.open(`${PARTITION_PATH}/00000000000000000000.log`, 'write');
-    file.write([Buffer.alloc(20)], 0);
-    expect(() => log.read(0, { maxBytes: 100 })).toThrow(CorruptLogError);
-    expect(log.failure).toBeUndefined();
-  });
-
-  test('returns slices that stay readable after their segment was deleted', () => {
-    const { log } = logOf(12);
-    const read = log.read(0, { maxBytes: 10_000 });
-    const expected = bytesOf(log.read(0, { maxBytes: 10_000 }));
-    log.truncateFullyAndStartAt(100);
-    expect(bytesOf(read)).toEqual(expected);
-  });
-});
-
-describe('finding offsets by timestamp', () => {
-  test('supports the special timestamps of ListOffsets', () => {
-    const { log } = logOf(3);
-    log.appendAsLeader(batchOf(2, [9000, 500]), 4, 'client');
-    log.appendAsLeader(batchOf(1, 600), 4, 'client');
-    log.setHighWatermark(9);
-    log.increaseStartOffset(2);
-    const named = (offset: number, leaderEpoch: number) => ({ offset, timestamp: -1, leaderEpoch });
-    expect(log.offsetForTimestamp(EARLIEST_TIMESTAMP)).toEqual(named(2, 0));
-    expect(log.offsetForTimestamp(EARLIEST_LOCAL_TIMESTAMP)).toEqual(named(2, 0));
-    expect(log.offsetForTimestamp(LATEST_TIMESTAMP)).toEqual(named(9, 4));
-    expect(log.offsetForTimestamp(LATEST_TIERED_TIMESTAMP)).toEqual(named(-1, -1));
-    expect(log.offsetForTimestamp(EARLIEST_PENDING_UPLOAD_TIMESTAMP)).toEqual(named(-1, -1));
-    expect(log.offsetForTimestamp(MAX_TIMESTAMP)).toEqual({
-      offset: 6,
-      timestamp: 9000,
-      leaderEpoch: 4,
-    });
-  });
-
-  test('finds a record in a compressed batch, and the first one of a batch with LogAppendTime', () => {
-    const { log } = logOf(0);
-    log.appendAsLeader(batchOf(3, [10, 20, 30], { compression: 'gzip' }), 0, 'client');
-    log.appendAsLeader(batchOf(3, [1, 2, 3], { logAppendTimeMs: 40 }), 0, 'client');
-    expect(log.offsetForTimestamp(15)).toMatchObject({ offset: 1, timestamp: 20 });
-    expect(log.offsetForTimestamp(35)).toMatchObject({ offset: 3, timestamp: 40 });
-    expect(log.offsetForTimestamp(41)).toBeUndefined();
-  });
-
-  test('finds only the start and end of an empty log', () => {
-    const { log } = logOf(0);
-    expect(log.offsetForTimestamp(MAX_TIMESTAMP)).toBeUndefined();
-    expect(log.offsetForTimestamp(0)).toBeUndefined();
-    expect(log.offsetForTimestamp(LATEST_TIMESTAMP)).toMatchObject({ offset: 0, leaderEpoch: -1 });
-  });
-});
-
 describe('truncation', () => {
   test('restores end offset, leader epoch and producer state', () => {
     const { log } = logOf(0);
@@ -372,139 +270,6 @@ test('a log whose records are all too old becomes empty and keeps its end offset
   expect(log.appendAsLeader(batchOf(1), 0, 'client')).toMatchObject({ baseOffset: 10 });
 });
 
-describe('flushing', () => {
-  function watchedLog(settings: Parameters<StorageFixture['create']>[0] = {}) {
-    const disk = new FaultyDisk();
-    const fixture = new StorageFixture(disk);
-    return { disk, fixture, log: fixture.create({ ...SMALL, ...settings }) };
-  }
-
-  test('does not happen by default, and the replica reports unflushed records', async () => {
-    const { disk, fixture, log } = watchedLog();
-    log.appendAsLeader(batchOf(2), 0, 'client');
-    await fixture.world.settle();
-    expect(disk.synced).toEqual([]);
-    expect([log.reportedEndOffset, log.flushedEndOffset]).toEqual([2, 0]);
-  });
-
-  test('with flush.messages=1 the replica reports only flushed records and notifies the listener', async () => {
-    const { disk, fixture, log } = watchedLog({ flushMessages: 1 });
-    disk.isSyncHeld = true;
-    const flushed: number[] = [];
-    log.setListener({ flushed: () => flushed.push(log.flushedEndOffset) });
-    log.appendAsLeader(batchOf(2), 0, 'client');
-    await fixture.world.settle();
-    log.appendAsLeader(batchOf(3), 0, 'client');
-    expect([log.reportedEndOffset, log.endOffset]).toEqual([0, 5]);
-    disk.releaseSyncs();
-    await fixture.world.settle();
-    disk.releaseSyncs();
-    await fixture.world.settle();
-    expect(flushed).toEqual([2, 5]);
-    expect(log.reportedEndOffset).toBe(5);
-  });
-
-  test('happens once for all callers that asked before it started', async () => {
-    const { disk, fixture, log } = watchedLog();
-    log.appendAsLeader(batchOf(2), 0, 'client');
-    await fixture.done(Promise.all([log.flush(), log.flush(), log.flush()]));
-    const data = disk.synced.filter((path) => path.endsWith('.log'));
-    expect(data).toHaveLength(1);
-    await fixture.done(log.flush());
-    expect(disk.synced.filter((path) => path.endsWith('.log'))).toHaveLength(1);
-  });
-
-  test('syncs the new directory and its small files the first time', async () => {
-    const { disk, fixture, log } = watchedLog();
-    log.appendAsLeader(batchOf(2), 0, 'client');
-    await fixture.done(log.flush());
-    expect([...disk.synced].sort()).toEqual(
-      [
-        '/data/',
-        `${PARTITION_PATH}/`,
-        `${PARTITION_PATH}/00000000000000000000.log`,
-        `${PARTITION_PATH}/leader-epoch-checkpoint`,
-        `${PARTITION_PATH}/partition.metadata`,
-      ].sort(),
-    );
-    disk.synced.length = 0;
-    log.appendAsLeader(batchOf(2), 0, 'client');
-    await fixture.done(log.flush());
-    expect(disk.synced).toEqual([`${PARTITION_PATH}/00000000000000000000.log`]);
-  });
-
-  test('happens flush.ms after an append', async () => {
-    const { fixture, log } = watchedLog({ flushMs: 500 });
-    log.appendAsLeader(batchOf(2), 0, 'client');
-    await fixture.world.advance(400);
-    expect(log.flushedEndOffset).toBe(0);
-    await fixture.world.advance(200);
-    expect(log.flushedEndOffset).toBe(2);
-  });
-
-  test('does not cover records that were truncated and replaced while it was running', async () => {
-    const { disk, fixture, log } = watchedLog();
-    log.appendAsLeader(batchOf(2), 0, 'client');
-    log.appendAsLeader(batchOf(2), 0, 'client');
-    disk.isSyncHeld = true;
-    const flushing = log.flush();
-    await fixture.world.settle();
-    log.truncateTo(2);
-    log.appendAsLeader(batchOf(5), 1, 'client');
-    disk.isSyncHeld = false;
-    disk.releaseSyncs();
-    await fixture.done(flushing);
-    expect(log.flushedEndOffset).toBe(2);
-  });
-
-  test('follows changed settings at once', async () => {
-    const { fixture, log } = watchedLog();
-    log.appendAsLeader(batchOf(2), 0, 'client');
-    log.updateSettings({ ...log.settings, flushMessages: 1 });
-    expect(log.reportedEndOffset).toBe(0);
-    await fixture.world.settle();
-    expect(log.reportedEndOffset).toBe(2);
-  });
-});
-
-describe('a failing disk', () => {
-  test('undoes a failed append and takes the log directory offline until the next startup', async () => {
-    const disk = new FaultyDisk();
-    const fixture = new StorageFixture(disk);
-    const log = fixture.create(SMALL);
-    const failures: Error[] = [];
-    log.setListener({ failed: (error) => failures.push(error) });
-    log.appendAsLeader(batchOf(2), 0, 'client');
-    disk.writableBytes = 30;
-    expect(() => log.appendAsLeader(batchOf(2), 0, 'client')).toThrow(StorageError);
-    expect(failures).toEqual([]);
-    await fixture.world.settle();
-    expect(failures).toEqual([fixture.dir.failure]);
-    expect(fixture.dir.isOffline).toBe(true);
-    disk.writableBytes = Number.POSITIVE_INFINITY;
-    expect(() => log.appendAsLeader(batchOf(2), 0, 'client')).toThrow(StorageError);
-    expect(() => log.read(0, { maxBytes: 10 })).toThrow(StorageError);
-    await expect(log.flush()).rejects.toThrow(StorageError);
-    await fixture.done(log.close());
-    expect(disk.openHandles).toBe(0);
-    expect(offsetsOf(fixture.reopen(SMALL))).toEqual([0, 1]);
-  });
-
-  test('rejects waiting flushes and takes the log directory offline if an fsync fails', async () => {
-    const disk = new FaultyDisk();
-    const fixture = new StorageFixture(disk);
-    const log = fixture.create(SMALL);
-    log.appendAsLeader(batchOf(2), 0, 'client');
-    disk.isSyncFailing = true;
-    await expect(fixture.done(log.flush())).rejects.toThrow(StorageError);
-    expect(log.flushedEndOffset).toBe(0);
-    expect(fixture.dir.isOffline).toBe(true);
-    const { length } = disk.synced;
-    await expect(log.flush()).rejects.toThrow(StorageError);
-    expect(disk.synced).toHaveLength(length);
-  });
-});
-
 test('a closed log throws on every call and has no open files', async () => {
   const disk = new FaultyDisk();
   const fixture = new StorageFixture(disk);
@@ -539,4 +304,223 @@ test('a log keeps its topic id and producer state after a clean shutdown', async
   expect(again.appendAsLeader(batchBy(7, 0, 0, 2, 4e12), 3, 'client')).toMatchObject({
     outcome: 'duplicate',
   });
+});
+
+test.each<[string, (log: Log) => unknown]>([
+  ['appendAsFollower', (log) => log.appendAsFollower(batchOf(1, 1, { baseOffset: 2 }))],
+  ['positionOf', (log) => log.positionOf(2)],
+  ['abortedTransactions', (log) => log.abortedTransactions(0, 2)],
+  ['offsetForTimestamp', (log) => log.offsetForTimestamp(0)],
+  ['segmentOffsets', (log) => log.segmentOffsets(0)],
+  ['startEpoch', (log) => log.startEpoch(1)],
+  ['truncateTo', (log) => log.truncateTo(0)],
+  ['truncateFullyAndStartAt', (log) => log.truncateFullyAndStartAt(5)],
+  ['increaseStartOffset', (log) => log.increaseStartOffset(0)],
+  ['deleteOldSegments', (log) => log.deleteOldSegments(wallMs(0))],
+  ['roll', (log) => log.roll()],
+  ['writeIndexes', (log) => log.writeIndexes()],
+  ['writeFlushedIndexes', (log) => log.writeFlushedIndexes()],
+])('%s throws as soon as the log directory is offline', (_, call) => {
+  const { fixture, log } = logOf(1);
+  const failure = fixture.dir.fail('writing', new Error('broken'));
+  expect(() => call(log)).toThrow(failure);
+});
+
+test.each<[string, (log: Log) => unknown]>([
+  ['roll', (log) => log.roll()],
+  ['truncateTo', (log) => log.truncateTo(0)],
+  ['truncateFullyAndStartAt', (log) => log.truncateFullyAndStartAt(5)],
+])('%s changes nothing if it could run out of file descriptors', (_, call) => {
+  const { disk, log, append } = watchedLog();
+  append();
+  disk.openLimit = 3;
+  expect(() => call(log)).toThrow(TooManyOpenFilesError);
+  expect([offsetsOf(log), log.segmentCount, log.failure]).toEqual([[0, 1], 1, undefined]);
+});
+
+test('an append can be exactly as large as its limit', () => {
+  const { log } = logOf(0);
+  const bytes = batchOf(1, 1, { valueBytes: 2000 });
+  const append = (maxBytes: number) => log.appendAsLeader(bytes, 0, 'coordinator', { maxBytes });
+  expect(append(bytes.length - 1)).toMatchObject({ errorCode: Errors.RECORD_LIST_TOO_LARGE });
+  expect(append(bytes.length).outcome).toBe('appended');
+});
+
+test.each([10, 600])(
+  'a follower learns producers and epochs from records of %i bytes',
+  (valueBytes) => {
+    const { log } = logOf(0);
+    const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true };
+    log.appendAsFollower(
+      Buffer.concat([
+        batchOf(1, 1, { valueBytes, leaderEpoch: 1 }),
+        batchOf(1, 1, { valueBytes, leaderEpoch: 2, baseOffset: 5, ...producer }),
+      ]),
+    );
+    expect(log.activeProducers()).toMatchObject([{ producerId: 7, currentTxnFirstOffset: 5 }]);
+    expect(log.endOffsetForEpoch(1)).toEqual({ epoch: 1, endOffset: 5 });
+    expect(log.endOffsetForEpoch(2)).toEqual({ epoch: 2, endOffset: 6 });
+    expect(log.beginVerification({ ...producer, supportsEpochBump: true })).toBe('open');
+  },
+);
+
+test.each([
+  [10, 2],
+  [2 ** 31 + 1, 2],
+  [2 ** 31 + 2, 2 ** 31 + 2],
+])('a follower that rolls before offset %i starts the segment at %i', (baseOffset, segment) => {
+  const { log, append } = watchedLog({ segmentMs: 5000 });
+  append();
+  log.appendAsFollower(batchOf(1, 6001, { baseOffset }));
+  expect(log.positionOf(baseOffset)).toEqual({ segment, position: 0 });
+});
+
+test('an empty segment that cannot index the next offset is replaced', () => {
+  const { log } = logOf(0);
+  log.appendAsFollower(batchOf(1, 1, { baseOffset: 2 ** 33 }));
+  expect([log.segmentCount, log.firstSegmentOffset]).toEqual([1, 2 ** 33]);
+});
+
+test('a new epoch starts at the end offset, and a rejected append starts none', () => {
+  const { log } = logOf(2);
+  log.startEpoch(5);
+  log.appendAsLeader(batchOf(100), 6, 'client');
+  expect(log.latestEpoch).toBe(5);
+  expect(log.endOffsetForEpoch(0)).toEqual({ epoch: 0, endOffset: 4 });
+  log.truncateTo(4);
+  expect(log.latestEpoch).toBe(0);
+});
+
+describe('the offsets of a log', () => {
+  /** Its segments start at 10, 14 and 18. It starts at 12, is committed to 16, and ends at 20. */
+  async function flushedLog() {
+    const { fixture, log, append } = watchedLog();
+    log.truncateFullyAndStartAt(10);
+    for (const epoch of range(0, 5)) {
+      append(batchBy(7, 0, 2 * epoch, 2, 4e12), epoch);
+      if (epoch % 2 === 1) log.roll();
+    }
+    log.setHighWatermark(16);
+    log.increaseStartOffset(12);
+    await fixture.done(log.flush());
+    return { fixture, log };
+  }
+
+  test.each([
+    ['truncateTo', 20, 12, 16, 4, 9],
+    ['truncateTo', 18, 12, 16, 3, 7],
+    ['truncateTo', 16, 12, 16, 2, 5],
+    ['truncateTo', 14, 12, 14, 1, 3],
+    ['truncateTo', 10, 10, 10, undefined, undefined],
+    ['truncateTo', 9, 9, 9, undefined, undefined],
+    ['truncateFullyAndStartAt', 16, 16, 16, undefined, undefined],
+    ['truncateFullyAndStartAt', 20, 20, 20, undefined, undefined],
+    ['truncateFullyAndStartAt', 30, 30, 30, undefined, undefined],
+  ] as const)(
+    'after %s(%i): start %i, high watermark %i, epoch %s, sequence %s',
+    async (method, offset, ...expected) => {
+      const { fixture, log } = await flushedLog();
+      const writeCheckpoint = jest.spyOn(fixture.context, 'recoveryPointDecreased');
+      log[method](offset);
+      const sequence = log.activeProducers()[0]?.lastSequence;
+      expect([log.startOffset, log.highWatermark, log.latestEpoch, sequence]).toEqual(expected);
+      expect([log.endOffset, log.flushedEndOffset]).toEqual([offset, offset]);
+      expect(writeCheckpoint).toHaveBeenCalledTimes(offset < 20 ? 1 : 0);
+      log.appendAsLeader(batchOf(1), 9, 'client');
+      expect(offsetsOf(log)).toEqual(range(log.startOffset, offset + 1));
+      expect(log.segmentOffsets(Number.POSITIVE_INFINITY).at(-1)).toBe(log.startOffset);
+    },
+  );
+
+  test.each([
+    [11, 12],
+    [14, 14],
+    [16, 16],
+    [21, 20],
+  ])('limit a high watermark of %i to %i', async (highWatermark, expected) => {
+    const { fixture, log } = await flushedLog();
+    const changed = jest.spyOn(fixture.context, 'checkpointsChanged');
+    log.setHighWatermark(highWatermark);
+    expect([log.highWatermark, log.lastStableOffset]).toEqual([expected, expected]);
+    expect(changed).toHaveBeenCalledTimes(expected === 16 ? 0 : 1);
+    expect(fixture.reopen(SMALL, { startOffset: 12, highWatermark }).highWatermark).toBe(expected);
+  });
+
+  test('let the start offset only increase, at most to the high watermark', async () => {
+    const { fixture, log } = await flushedLog();
+    const changed = jest.spyOn(fixture.context, 'checkpointsChanged');
+    expect(() => log.increaseStartOffset(17)).toThrow(InvariantError);
+    for (const offset of [16, 16, 15]) log.increaseStartOffset(offset);
+    expect([log.startOffset, log.epochForOffset(15), log.epochForOffset(16)]).toEqual([16, -1, 3]);
+    expect(changed).toHaveBeenCalledTimes(1);
+  });
+
+  test('stop retention at the high watermark, and the listener learns of it after the call', async () => {
+    const { fixture, log } = await flushedLog();
+    const startOffsetIncreased = jest.fn();
+    log.setListener({ startOffsetIncreased });
+    log.updateSettings({ ...log.settings, retentionBytes: 0 });
+    expect([log.deleteOldSegments(wallMs(0)), log.deleteOldSegments(wallMs(0))]).toEqual([1, 0]);
+    expect([log.startOffset, log.segmentCount]).toEqual([14, 2]);
+    expect(startOffsetIncreased).not.toHaveBeenCalled();
+    await fixture.world.settle();
+    expect(startOffsetIncreased).toHaveBeenCalledTimes(1);
+  });
+});
+
+test('the last stable offset follows the high watermark, and returns if a marker is truncated', () => {
+  const { fixture, log, append } = watchedLog();
+  append();
+  append(batchBy(7, 0, 0, 1, 4e12, { isTransactional: true }));
+  append(markerBy(7, 0, 'abort', 0, 4e12));
+  const offsets = [1, 3, 4].map((highWatermark) => {
+    log.setHighWatermark(highWatermark);
+    return log.lastStableOffset;
+  });
+  expect(offsets).toEqual([1, 2, 4]);
+  expect(fixture.reopen(SMALL, { highWatermark: 4 }).lastStableOffset).toBe(4);
+  log.truncateTo(3);
+  expect([log.lastStableOffset, log.abortedTransactions(0, 3)]).toEqual([2, []]);
+});
+
+test.each([
+  ['truncateTo', 1, []],
+  ['truncateTo', 2, [2]],
+  ['truncateFullyAndStartAt', 5, []],
+] as const)(
+  '%s(%i) leaves the snapshots %j of a shutdown at offset 2',
+  async (method, offset, expected) => {
+    const { fixture, log, append } = watchedLog();
+    append(batchBy(7, 0, 0));
+    append(batchBy(7, 0, 1));
+    await fixture.done(log.close());
+    const reopened = fixture.reopen(SMALL, { isClean: true });
+    reopened.appendAsLeader(batchOf(1), 0, 'client');
+    reopened[method](offset);
+    expect(reopened.segments.snapshots.offsets).toEqual(expected);
+    // The producer had expired when the log was opened.
+    expect(reopened.activeProducers()).toEqual([]);
+  },
+);
+
+test('all offsets of a new log are 0', () => {
+  expect(logOf(0).log).toMatchObject({
+    startOffset: 0,
+    endOffset: 0,
+    flushedEndOffset: 0,
+    highWatermark: 0,
+    lastStableOffset: 0,
+  });
+});
+
+test.each([
+  [new RangeError('out of memory'), true],
+  [new InvariantError('a bug'), false],
+])('%s after the write of an append takes the log directory offline: %s', (error, isOffline) => {
+  const { log, append } = watchedLog();
+  log.segments.active.indexBatch = () => {
+    throw error;
+  };
+  expect(append).toThrow(error);
+  expect(log.dir.isOffline).toBe(isOffline);
 });

@@ -1,7 +1,11 @@
 /** Which segments are deleted because of their age, their size or the start offset. */
+
 import { wallMs } from '../../../src/base/times';
+import { MemoryAccount } from '../../../src/platform/disk/memory-account';
+import { memoryDisk } from '../../../src/platform/disk/memory-disk';
+import { deleteRecordsBelow } from '../../../src/storage/log/delete-records';
 import { deletableSegments, type RetentionView } from '../../../src/storage/log/retention';
-import { withDefaults } from '../support';
+import { batchOf, StorageFixture, withDefaults } from '../support';
 
 /** Segments of ten records and 100 bytes; timestamps 1000, 2000, … */
 function view(count: number, changes: Partial<RetentionView> = {}): RetentionView {
@@ -80,4 +84,58 @@ test('if records have no timestamp, the age of the file counts', () => {
   const settings = withDefaults({ retentionMs: 1000 });
   expect(deletableSegments(view(2, { segments }), settings, at(6000))).toBe(0);
   expect(deletableSegments(view(2, { segments }), settings, at(6001))).toBe(2);
+});
+
+test('retention.bytes does not apply without cleanup.policy=delete', () => {
+  const settings = withDefaults({ isDeleting: false, retentionBytes: 0 });
+  expect(deletableSegments(view(5), settings, at(0))).toBe(0);
+});
+
+test('0 is a valid retention.ms and a valid timestamp', () => {
+  const segments = [{ baseOffset: 0, size: 100, maxTimestamp: 0, modifiedAt: at(5000) }];
+  const settings = withDefaults({ retentionMs: 0 });
+  expect(deletableSegments(view(1, { segments }), settings, at(0))).toBe(0);
+  expect(deletableSegments(view(1, { segments }), settings, at(1))).toBe(1);
+});
+
+test.each([
+  [1009, 0],
+  [1010, 1],
+  [3029, 1],
+  [3030, 3],
+])(
+  'an empty segment is as old as the last record of the next one: at %i, %i are deleted',
+  (nowMs, count) => {
+    const segments = view(3).segments.map((segment, index) =>
+      index === 1 ? { ...segment, size: 0, maxTimestamp: -1 } : segment,
+    );
+    const timeOf = (lastOffset: number, timestamp: number) => timestamp + lastOffset;
+    const settings = withDefaults({ retentionMs: 0 });
+    expect(deletableSegments(view(3, { segments }), settings, at(nowMs), timeOf)).toBe(count);
+  },
+);
+
+test('without limits an empty segment is kept', () => {
+  const segments = view(2).segments.map((segment) => ({ ...segment, size: 0 }));
+  expect(deletableSegments(view(2, { segments }), KEEP, at(1e12))).toBe(0);
+});
+
+test.each([
+  ['on disk', 4, [0, 2]],
+  ['in memory', 1, [0, 2]],
+  ['in memory', 2, [2]],
+  ['in memory', 3, [2, 4]],
+  ['in memory', 4, [4]],
+])('%s, deleting the records below %i leaves the segments %j', (place, offset, baseOffsets) => {
+  const account = new MemoryAccount({ warn: jest.fn() });
+  const disk = memoryDisk(place === 'in memory' ? { account } : {});
+  const log = new StorageFixture(disk).create({ retentionBytes: 0 });
+  log.appendAsLeader(batchOf(2), 0, 'client');
+  log.roll();
+  log.appendAsLeader(batchOf(2), 0, 'client');
+  log.setHighWatermark(4);
+  deleteRecordsBelow(log, offset);
+  account.close();
+  expect(log.startOffset).toBe(offset);
+  expect(log.segments.list.map(({ baseOffset }) => baseOffset)).toEqual(baseOffsets);
 });

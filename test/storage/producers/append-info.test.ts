@@ -1,8 +1,12 @@
 /** Which batches of idempotent and transactional producers are new, duplicates or rejected. */
+
 import { wallMs } from '../../../src/base/times';
 import { Errors } from '../../../src/protocol/errors';
+import { buildBatch } from '../../../src/protocol/records/builder';
+import { CorruptRecordError } from '../../../src/protocol/records/corrupt-record-error';
 import {
   type AppendOptions,
+  beginVerification,
   ProducerAppendInfo,
   type ProducerOrigin,
 } from '../../../src/storage/producers/append-info';
@@ -40,6 +44,10 @@ class Fixture {
 const APPENDED = { outcome: 'appended' };
 const OUT_OF_ORDER = { outcome: 'rejected', errorCode: Errors.OUT_OF_ORDER_SEQUENCE_NUMBER };
 const STALE_EPOCH = { outcome: 'rejected', errorCode: Errors.INVALID_PRODUCER_EPOCH };
+const NOT_VERIFIED = { outcome: 'rejected', errorCode: Errors.INVALID_TXN_STATE };
+
+const data = (epoch: number, sequence: number) =>
+  batchBy(7, epoch, sequence, 1, 1000, { isTransactional: true });
 
 describe('sequences', () => {
   test('continue without gaps', () => {
@@ -122,9 +130,6 @@ describe('a duplicate batch', () => {
 });
 
 describe('transactions', () => {
-  const data = (epoch: number, sequence: number) =>
-    batchBy(7, epoch, sequence, 1, 1000, { isTransactional: true });
-
   test('start with the first transactional batch and end with a marker', () => {
     const fixture = new Fixture();
     fixture.append(batchOf(5));
@@ -167,15 +172,15 @@ describe('transactions', () => {
 });
 
 describe('the first unstable offset', () => {
-  const data = (producerId: number, sequence: number, epoch = 0) =>
+  const dataBy = (producerId: number, sequence: number, epoch = 0) =>
     batchBy(producerId, epoch, sequence, 1, 1000, { isTransactional: true });
 
   test('is the first offset of the oldest ongoing transaction', () => {
     const fixture = new Fixture();
     expect(fixture.producers.firstUnstableOffset).toBeUndefined();
-    fixture.append(data(7, 0));
-    fixture.append(data(8, 0));
-    fixture.append(data(7, 1));
+    fixture.append(dataBy(7, 0));
+    fixture.append(dataBy(8, 0));
+    fixture.append(dataBy(7, 1));
     expect(fixture.producers.firstUnstableOffset).toBe(0);
     fixture.append(markerBy(7, 0, 'commit', 1), 'coordinator');
     fixture.producers.highWatermarkChanged(4);
@@ -184,7 +189,7 @@ describe('the first unstable offset', () => {
 
   test('does not advance before the marker is below the high watermark', () => {
     const fixture = new Fixture();
-    fixture.append(data(7, 0));
+    fixture.append(dataBy(7, 0));
     fixture.append(markerBy(7, 0, 'commit', 1), 'coordinator');
     fixture.producers.highWatermarkChanged(1);
     expect(fixture.producers.firstUnstableOffset).toBe(0);
@@ -194,10 +199,11 @@ describe('the first unstable offset', () => {
 
   test('stays at a transaction that started first and ended last', () => {
     const fixture = new Fixture();
-    fixture.append(data(7, 0));
-    fixture.append(data(8, 0));
+    fixture.append(dataBy(7, 0));
+    fixture.append(dataBy(8, 0));
     fixture.append(markerBy(8, 0, 'commit', 1), 'coordinator');
     fixture.append(markerBy(7, 0, 'commit', 1), 'coordinator');
+    expect(fixture.producers.firstUnstableOffset).toBe(0);
     fixture.producers.highWatermarkChanged(3);
     expect(fixture.producers.firstUnstableOffset).toBe(0);
     fixture.producers.highWatermarkChanged(4);
@@ -206,8 +212,8 @@ describe('the first unstable offset', () => {
 
   test('determines the last stable offset of an aborted transaction', () => {
     const fixture = new Fixture();
-    fixture.append(data(7, 0));
-    fixture.append(data(8, 0));
+    fixture.append(dataBy(7, 0));
+    fixture.append(dataBy(8, 0));
     expect(fixture.append(markerBy(8, 0, 'abort', 1), 'coordinator')).toMatchObject({
       aborted: [{ producerId: 8, firstOffset: 1, lastOffset: 2, lastStableOffset: 0 }],
     });
@@ -226,8 +232,8 @@ describe('the first unstable offset', () => {
 
   test('includes the ongoing transactions of a snapshot, in any order', () => {
     const fixture = new Fixture();
-    fixture.append(data(8, 0));
-    fixture.append(data(7, 0));
+    fixture.append(dataBy(8, 0));
+    fixture.append(dataBy(7, 0));
     const states = [fixture.state(7), fixture.state(8)].filter((state) => state !== undefined);
     const other = new Fixture();
     other.producers.restore(states);
@@ -240,10 +246,7 @@ describe('the first unstable offset', () => {
 });
 
 describe('transaction version 2 (KIP-890)', () => {
-  const data = (epoch: number, sequence: number) =>
-    batchBy(7, epoch, sequence, 1, 1000, { isTransactional: true });
   const V2: AppendOptions = { transactionVersion: 2 };
-  const NOT_VERIFIED = { outcome: 'rejected', errorCode: Errors.INVALID_TXN_STATE };
 
   test('a marker must have a higher epoch than the records', () => {
     const fixture = new Fixture();
@@ -355,4 +358,225 @@ test('an idle producer expires unless it has an ongoing transaction', () => {
   fixture.producers.removeExpired(wallMs(2000), 1000);
   expect(fixture.state(7)).toBeUndefined();
   expect(fixture.state(8)).toBeDefined();
+});
+
+test('a producer is idle from the time of the broker at which it wrote its last batch', () => {
+  const fixture = new Fixture();
+  for (const sequence of [0, 1, 2]) fixture.append(batchBy(7, 0, sequence, 1, 1000));
+  const brokerTimeOf = (offset: number, timestamp: number) => timestamp + offset * 100;
+  fixture.producers.removeExpired(wallMs(2199), 1000, brokerTimeOf);
+  expect(fixture.producers.count).toBe(1);
+  fixture.producers.removeExpired(wallMs(2200), 1000, brokerTimeOf);
+  expect(fixture.producers.count).toBe(0);
+});
+
+test('a producer is described by its last batch or marker, even if that has an older timestamp', () => {
+  const fixture = new Fixture();
+  const { producers } = fixture;
+  fixture.append(batchBy(7, 0, 0, 1, 3000));
+  fixture.append(batchBy(7, 0, 1, 2, 2000));
+  fixture.append(data(0, 3));
+  expect(producers.activeProducers()).toEqual([
+    {
+      producerId: 7,
+      producerEpoch: 0,
+      coordinatorEpoch: -1,
+      lastTimestamp: 1000,
+      lastSequence: 3,
+      currentTxnFirstOffset: 3,
+    },
+  ]);
+  expect(producers.lastRecords().get(7)).toEqual({ producerEpoch: 0, lastDataOffset: 3 });
+  fixture.append(markerBy(7, 1, 'commit', 0, 500), 'coordinator');
+  expect(producers.activeProducers()).toMatchObject([
+    { coordinatorEpoch: 0, lastTimestamp: 500, lastSequence: -1, currentTxnFirstOffset: -1 },
+  ]);
+  expect(producers.lastRecords().get(7)).toEqual({ producerEpoch: 1, lastDataOffset: undefined });
+});
+
+test('each batch of an append continues the earlier batches of its own producer', () => {
+  const fixture = new Fixture();
+  fixture.append(batchBy(7, 0, 5));
+  const append = new ProducerAppendInfo(fixture.producers, 'client');
+  expect(append.add(batchBy(7, 0, 6), 0, 1)).toBeUndefined();
+  expect(append.add(batchBy(8, 0, 0), 0, 2)).toBeUndefined();
+  expect(append.add(batchBy(7, 0, 7), 0, 3)).toBeUndefined();
+  expect(append.add(batchBy(7, 0, 9), 0, 4)).toMatchObject(OUT_OF_ORDER);
+  append.commit();
+  expect(fixture.state()?.batches.map(({ lastOffset }) => lastOffset)).toEqual([0, 1, 3]);
+});
+
+describe('a marker', () => {
+  const CONTROL = { producerId: 7, producerEpoch: 0, isTransactional: true, isControl: true };
+
+  test.each([
+    [1, 2, STALE_EPOCH],
+    [1, 3, APPENDED],
+    [1, 4, APPENDED],
+    [2, 2, STALE_EPOCH],
+    [2, 3, STALE_EPOCH],
+    [2, 4, APPENDED],
+  ])(
+    'of version %i and epoch %i after records of epoch 3: %j',
+    (transactionVersion, epoch, result) => {
+      const fixture = new Fixture();
+      fixture.append(data(3, 0));
+      const marker = markerBy(7, epoch, 'commit', 0);
+      expect(fixture.append(marker, 'coordinator', { transactionVersion })).toMatchObject(result);
+      expect(fixture.producers.isInTransaction(7, 3)).toBe(result !== APPENDED);
+    },
+  );
+
+  test('of an old producer epoch is rejected even without an ongoing transaction', () => {
+    const fixture = new Fixture();
+    fixture.append(markerBy(7, 3, 'commit', 0), 'coordinator');
+    const late = markerBy(7, 2, 'abort', 0);
+    expect(fixture.append(late, 'coordinator', { transactionVersion: 2 })).toMatchObject(
+      STALE_EPOCH,
+    );
+  });
+
+  test('fences nothing on a follower', () => {
+    const fixture = new Fixture();
+    fixture.append(markerBy(7, 3, 'commit', 5), 'follower');
+    for (const bytes of [data(2, 0), batchBy(7, 2, 1), markerBy(7, 1, 'abort', 4)]) {
+      expect(fixture.append(bytes, 'follower')).toMatchObject(APPENDED);
+    }
+  });
+
+  test.each([
+    ['commit', false],
+    ['abort', true],
+  ] as const)('for a %s needs an entry in the transaction index: %s', (kind, aborts) => {
+    const append = new ProducerAppendInfo(new ProducerStateManager(), 'follower');
+    expect(append.abortsAny).toBe(false);
+    append.add(data(0, 0), 0, 0);
+    append.add(markerBy(7, 0, kind, 0), 0, 1);
+    expect(append.abortsAny).toBe(aborts);
+    expect(append.commit()).toHaveLength(aborts ? 1 : 0);
+  });
+
+  test.each([
+    ['no key', null, Buffer.alloc(6)],
+    ['a short key', Buffer.alloc(3), Buffer.alloc(6)],
+    ['no value', Buffer.alloc(4), null],
+    ['a short value', Buffer.alloc(4), Buffer.alloc(5)],
+  ])('with %s is corrupt', (_, key, value) => {
+    const marker = buildBatch([{ timestamp: 1, key, value }], CONTROL);
+    expect(() => new Fixture().append(marker, 'follower')).toThrow(CorruptRecordError);
+  });
+
+  test('that compaction has emptied says nothing about the next sequence', () => {
+    const fixture = new Fixture();
+    fixture.append(buildBatch([], { ...CONTROL, lastOffset: 0 }), 'follower');
+    expect(fixture.append(batchBy(7, 0, 12))).toMatchObject(APPENDED);
+  });
+});
+
+describe('a verification', () => {
+  function begin({ producers }: Fixture, producerEpoch: number, producerId = 7, nowMs = 0) {
+    const request = { producerId, producerEpoch, baseSequence: 0, supportsEpochBump: false };
+    return beginVerification(producers, request, wallMs(nowMs));
+  }
+
+  test('is refused for an old epoch, and needless during a transaction of the same epoch', () => {
+    const fixture = new Fixture();
+    fixture.append(data(3, 0));
+    expect(begin(fixture, 2)).toMatchObject(STALE_EPOCH);
+    expect(begin(fixture, 3)).toBe('open');
+    expect(begin(fixture, 4)).toMatchObject({ producerEpoch: 4 });
+    expect(fixture.append(data(4, 0), 'client', {})).toMatchObject(NOT_VERIFIED);
+  });
+
+  test.each(['client', 'coordinator'] as const)(
+    'of an ended transaction does not let a %s start the next one',
+    (origin) => {
+      const fixture = new Fixture();
+      const old = fixture.verify(0, 0, false);
+      fixture.append(data(0, 0), origin, { verification: old });
+      fixture.append(markerBy(7, 0, 'abort', 0), 'coordinator');
+      const current = fixture.verify(0, 1, false);
+      expect(begin(fixture, 0)).toBe(current);
+      for (const verification of [old, 'open'] as const) {
+        expect(fixture.append(data(0, 1), origin, { verification })).toMatchObject(NOT_VERIFIED);
+      }
+    },
+  );
+
+  test.each([0, 2])('with epoch %i ends at a marker with epoch 1', (epoch) => {
+    const fixture = new Fixture();
+    fixture.verify(epoch, 0);
+    fixture.append(markerBy(7, 1, 'abort', 0), 'coordinator');
+    expect(fixture.producers.verifications.get(7)).toBeUndefined();
+  });
+
+  test('lasts until the first transactional batch of its producer', () => {
+    const fixture = new Fixture();
+    fixture.append(batchBy(7, 0, 0));
+    const verification = fixture.verify(0, 2);
+    fixture.append(batchBy(7, 0, 1));
+    fixture.append(batchBy(8, 0, 0, 1, 1000, { isTransactional: true }));
+    expect(fixture.append(data(0, 2), 'client', { verification })).toMatchObject(APPENDED);
+    expect(fixture.producers.verifications.get(7)).toBeUndefined();
+  });
+
+  test.each([
+    [2, 4, 3, 5],
+    [3, 4, 3, 4],
+    [3, 6, 3, 5],
+    [4, 6, 4, 6],
+  ])(
+    'of epoch 3, sequence 5 and then of %i, %i waits for %i, %i',
+    (epoch, sequence, ...expected) => {
+      const fixture = new Fixture();
+      const guard = fixture.verify(3, 5);
+      expect(fixture.verify(epoch, sequence)).toBe(guard);
+      expect([guard.producerEpoch, guard.lowestSequence]).toEqual(expected);
+    },
+  );
+
+  test('does not expire early, or together with an older one', () => {
+    const fixture = new Fixture();
+    begin(fixture, 0, 7, 5000);
+    const newer = begin(fixture, 0, 8, 5001);
+    fixture.producers.removeExpired(wallMs(6000), 1000);
+    expect(fixture.producers.verifications.get(7)).toBeUndefined();
+    expect(fixture.producers.verifications.get(8)).toBe(newer);
+  });
+});
+
+test('the first unstable offset is the lowest of the ongoing and the unreplicated transactions', () => {
+  const fixture = new Fixture();
+  for (const sequence of [0, 1, 2, 3]) {
+    fixture.append(data(0, sequence));
+    if (sequence < 3) fixture.append(markerBy(7, 0, 'commit', 0), 'coordinator');
+  }
+  const offsets = [1, 2, 3, 6].map((highWatermark) => {
+    fixture.producers.highWatermarkChanged(highWatermark);
+    return fixture.producers.firstUnstableOffset;
+  });
+  expect(offsets).toEqual([0, 2, 2, 6]);
+});
+
+test('a transaction at offset 0 does not expire, and is restored from a snapshot', () => {
+  const fixture = new Fixture();
+  fixture.append(data(0, 0));
+  fixture.append(batchBy(8, 0, 0, 1, 9000));
+  fixture.producers.removeExpired(wallMs(9000), 1000);
+  const restored = new ProducerStateManager();
+  restored.restore(fixture.producers.all());
+  expect([restored.count, restored.firstUnstableOffset]).toEqual([2, 0]);
+  restored.clear(5);
+  expect([restored.count, restored.firstUnstableOffset]).toEqual([0, undefined]);
+});
+
+test.each([
+  [0, 4],
+  [1, -1],
+])('a gap in epoch %i is reported with the last sequence %i', (epoch, sequence) => {
+  const fixture = new Fixture();
+  fixture.append(batchBy(7, 0, 4));
+  expect(fixture.append(batchBy(7, epoch, 9))).toMatchObject({
+    message: expect.stringContaining(` ${sequence} (current end sequence number)`),
+  });
 });

@@ -1,6 +1,6 @@
 import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import { parseSegmentFile } from '../../../src/storage/files/names';
-import { ProducerSnapshots } from '../../../src/storage/producers/snapshots';
+import { decodeSnapshot, ProducerSnapshots } from '../../../src/storage/producers/snapshots';
 import type {
   BatchMetadata,
   ProducerStateEntry,
@@ -105,4 +105,49 @@ test('only the snapshots at the start of a segment and the newest one after them
   expect(new Set(files)).toEqual(new Set([10, 20, 30]));
   written.removeStray([10, 40].map((baseOffset) => ({ baseOffset })));
   expect(written.offsets).toEqual([10]);
+});
+
+test('a snapshot keeps a transaction at offset 0, and the epoch and time of the last marker', () => {
+  const batches = [{ ...batchAt(0), lastOffset: 0, offsetDelta: 0 }, batchAt(2)];
+  const fields = { currentTxnFirstOffset: 0, coordinatorEpoch: 4, lastTimestamp: 9000 };
+  const one = snapshots();
+  one.snapshots.write(50, [{ ...state(1, batches), ...fields }]);
+  expect(one.snapshots.read(50)).toMatchObject([
+    { ...fields, batches: [batches[0], { lastOffset: 102 }] },
+  ]);
+});
+
+test('a producer without batches has the sequence and the offset -1, as in Kafka', () => {
+  const one = snapshots();
+  one.snapshots.write(50, [state(1, [])]);
+  expect([one.bytes().readInt32BE(20), Number(one.bytes().readBigInt64BE(24))]).toEqual([-1, -1]);
+});
+
+test('at most the last five batches of the last epoch are read from a snapshot', () => {
+  const batches = [0, 2, 4, 6, 8, 10].map(batchAt);
+  const bumped = { ...state(2, [batchAt(0)]), producerEpoch: 4 };
+  const one = snapshots();
+  one.snapshots.write(50, [state(1, batches), state(2, batches), bumped]);
+  expect(one.snapshots.read(50)).toEqual([state(1, batches.slice(1)), bumped]);
+});
+
+test('a snapshot without producers is valid, and a shorter one is not', () => {
+  const one = snapshots();
+  one.snapshots.write(50, []);
+  expect(decodeSnapshot(one.bytes())).toEqual([]);
+  for (const length of [0, 9])
+    expect(decodeSnapshot(one.bytes().subarray(0, length))).toBeUndefined();
+});
+
+test('snapshots are listed once each and by offset, in whatever order they appear', () => {
+  const disk = memoryDisk();
+  disk.makeDir('/log');
+  const found = new ProducerSnapshots(disk, '/log', [100, 9]);
+  expect(found.latest).toBe(100);
+  for (const offset of [20, 100, 15]) found.write(offset, []);
+  found.remove(21);
+  expect(found.offsets).toEqual([9, 15, 20, 100]);
+  found.remove(100);
+  found.removeStray([0, 9, 20].map((baseOffset) => ({ baseOffset })));
+  expect(found.offsets).toEqual([9, 20]);
 });
