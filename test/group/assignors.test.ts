@@ -10,7 +10,7 @@ import {
   type AssignorTopic,
   racksOf,
 } from '../../src/group/consumer/assignors/input';
-import { keysOf, topicIdOf } from '../../src/group/epochs/partitions';
+import { keysOf, listOf, topicIdOf } from '../../src/group/epochs/partitions';
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
 
@@ -228,4 +228,143 @@ test('range gives a member the same partitions of each topic, and static members
     ['t0:2', 't1:2'],
     ['t0:0', 't0:1', 't1:0', 't1:1'],
   ]);
+});
+
+/** `a:02` is a member in the rack `a` with the partitions 0 and 2 of the first topic. */
+function reassign(topics: readonly AssignorTopic[], before: string, assignor = 'uniform'): string {
+  const members = before.split(' ').map((word, id) => {
+    const [rack, digits = ''] = word.split(':');
+    const target = digits ? [{ topicId: 't0', partitions: [...digits].map(Number) }] : [];
+    return member(id, topics, { rackId: rack || null, target });
+  });
+  return assign(topics, members, assignor)
+    .map((one) => `${one.rackId ?? ''}:${owned(one).join('').replaceAll('t0:', '')}`)
+    .join(' ');
+}
+
+test.each([
+  ['gives extra partitions to the first members', 'a a a a a', ': : :', ':01 :23 :4'],
+  ['takes the last partitions of the most loaded member', 'a a a a a', ':01 :234 :', ':01 :23 :4'],
+  ['takes from several members', 'a a a a a a a a', ':012 :34567 : :', ':01 :34 :25 :67'],
+  ['swaps partitions that are in the wrong racks', 'a b', 'a:1 b:0', 'a:0 b:1'],
+  ['counts each replica', 'ab bc', 'a:1 c:0', 'a:0 c:1'],
+  ['counts a rack once', 'aa bb', 'a:1 b:0', 'a:0 b:1'],
+  ['notices one partition without a replica in a rack', 'ab b ab', 'a:1 :0 b:', 'a:2 :0 b:1'],
+  ['keeps remote partitions if nobody is closer', 'a b b', 'a:0 a:2 a:1', 'a:0 a:2 a:1'],
+  [
+    'keeps the partition of a member in a rack without replicas',
+    'a b b',
+    'x:01 a:2 :',
+    'x:0 a:2 :1',
+  ],
+  ['gives a new member what is in its rack', 'ab c', ':01 a:', ':1 a:0'],
+  ['prefers balance to racks', 'a a', 'a:01 b:', 'a:0 b:1'],
+  ['drops partitions that no longer exist', 'a a', ':01 :23', ':0 :1'],
+])('uniform %s', (_, replicaRacks, before, after) => {
+  const racks = racksOf(replicaRacks.split(' ').map((word) => [...word]));
+  const topic = { id: 't0', name: 't0', partitionCount: racks.byPartition.length, racks };
+  expect(reassign([topic], before)).toBe(after);
+});
+
+test.each([
+  [5, ': : :', ':01 :23 :4'],
+  [2, ': :1 :0', ':0 :1 :'],
+  [4, ':02 :13', ':01 :23'],
+  [4, ':0 :2', ':01 :23'],
+])('range divides %d partitions from "%s" into "%s"', (count, before, after) => {
+  expect(reassign(topicsOf([count]), before, 'range')).toBe(after);
+});
+
+test('uniform swaps topics that are entirely in the rack of another member', () => {
+  const topics = topicsOf([1, 1]).map((topic) => ({ ...topic, racks: racksOf([[topic.name]]) }));
+  const members = [0, 1].map((id) =>
+    member(id, topics, { rackId: `t${id}`, target: [{ topicId: `t${1 - id}`, partitions: [0] }] }),
+  );
+  expect(assign(topics, members).map(({ target }) => target)).toEqual([
+    [{ topicId: 't0', partitions: [0] }],
+    [{ topicId: 't1', partitions: [0] }],
+  ]);
+});
+
+test.each(['uniform', 'range'])('%s lists no topic without partitions', (assignor) => {
+  const topics = topicsOf([1]);
+  const members = [0, 1].map((id) =>
+    member(id, topics, { target: [{ topicId: 't0', partitions: [id] }] }),
+  );
+  expect(computeTargets({ assignor, topics, members, vacated: [] })).toEqual([
+    { memberId: 'm1', instanceId: null, target: [] },
+  ]);
+});
+
+/** `01/0:2,1:0` subscribes to `t0` and `t1`, and has partition 2 of `t0` and 0 of `t1`. */
+function parseSubscriber(text: string, id: number): AssignorMember {
+  const [digits = '', keys] = text.split('/');
+  const topics = new Set([...digits].map((digit) => `t${digit}`));
+  return member(id, [], { topics, target: listOf(keys?.split(',').map((key) => `t${key}`) ?? []) });
+}
+
+test.each([
+  ['uniform', 'sorts topics and partitions', [1, 1, 2], '012/2:1,1:0', '0:0,1:0,2:0,2:1'],
+  ['uniform', 'deals out topics in their order', [1, 1, 1], '012 012 012', '0:0 1:0 2:0'],
+  ['uniform', 'skips a topic without subscribers', [1, 1], '1/0:0', '1:0'],
+  ['uniform', 'starts with the topic that has fewest subscribers', [2, 1], '01 0 0', '1:0 0:0 0:1'],
+  [
+    'uniform',
+    'passes partitions along a chain',
+    [3, 3],
+    '0/0:0,0:1,0:2 01/1:0,1:1,1:2 1 1',
+    '0:0,0:1 0:2,1:0 1:1 1:2',
+  ],
+  [
+    'uniform',
+    'takes no topic from a member that has none of it',
+    [3, 1],
+    '01/0:0,0:1,0:2 1/1:0',
+    '0:0,0:1,0:2 1:0',
+  ],
+  ['uniform', 'does not count an unsubscribed topic', [2, 2], '0/1:0,1:1 0/0:0,0:1', '0:1 0:0'],
+  ['uniform', 'does not count partitions that are gone', [1, 1], '01/0:0,1:0,1:1 01', '0:0 1:0'],
+  ['uniform', 'assigns both unsubscribed and new partitions', [1, 1], '1/0:0 0', '1:0 0:0'],
+  ['range', 'tells equal ranges of different topics apart', [1, 1], '1/0:0 01/1:0', '1:0 0:0'],
+])('%s %s', (assignor, _, sizes, before, after) => {
+  const members = assign(topicsOf(sizes), before.split(' ').map(parseSubscriber), assignor);
+  expect(members.map((one) => owned(one).join().replaceAll('t', '')).join(' ')).toBe(after);
+});
+
+describe.each(['uniform', 'range'])('%s', (assignor) => {
+  test('fails if its bookkeeping has one partition in the place of another', () => {
+    const members = [parseSubscriber('0/0:0', 0), parseSubscriber('1', 1)];
+    const input = { assignor, topics: topicsOf([2]), members, vacated: listOf(['t0:0']) };
+    expect(() => computeWithin(input, Infinity)).toThrow('each partition of a subscribed topic');
+  });
+
+  test('spends its steps on moves, searches and subscriptions, but not on what stays', () => {
+    const topics = topicsOf([100]);
+    const members = assign(topics, [member(0, topics)], assignor);
+    const input = { assignor, topics, members, vacated: [] };
+    expect(computeWithin(input, 0)).toEqual([]);
+    expect(computeWithin({ ...input, topics: topicsOf([101]) }, 50)).toBeUndefined();
+    const replaced = { members: [member(1, topics)], vacated: members[0]?.target ?? [] };
+    expect(computeWithin({ ...input, ...replaced }, 50)).toBeUndefined();
+    const many = {
+      topics: topicsOf(range(20).fill(1)),
+      members: range(20).map((id) => member(id, [])),
+    };
+    expect(computeWithin({ ...input, ...many }, 50)).toBeUndefined();
+  });
+});
+
+test.each([
+  [[3, 6, 0], 3],
+  [[2, 4, 9, 0], 5],
+  [[5, 5, 0, 0], 4],
+  [[6, 5, 4, 0], 3],
+  [[4, 7, 1, 2], 3],
+])('uniform evens out the loads %j with %d moves', (loads, moves) => {
+  const partitions = range(loads.reduce((sum, load) => sum + load));
+  const topics = topicsOf([partitions.length]);
+  const before = loads.map((load, id) =>
+    member(id, topics, { target: listOf(partitions.splice(0, load).map((at) => `t0:${at}`)) }),
+  );
+  expect(lost(before, assign(topics, before))).toHaveLength(moves);
 });

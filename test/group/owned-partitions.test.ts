@@ -72,3 +72,53 @@ test('partitions in the record of an older release get the epoch of the member',
     { topicId: 't', partitions: [4, 2], assignmentEpochs: [7, 7] },
   ]);
 });
+
+test.each([
+  ['no epochs', { assignmentEpochs: null }, [0]],
+  ['too few epochs', { assignmentEpochs: [] }, [0]],
+  ['fields of a newer release', { unknownTags: [] }, [5]],
+  ['no partitions', { partitions: [], assignmentEpochs: [] }, undefined],
+])(
+  'a topic with %s is normalized in the record of an absent member',
+  (_, change, assignmentEpochs) => {
+    const complete = { topicId: 't', partitions: [1], assignmentEpochs: [5] };
+    const other = { ...complete, topicId: 'u' };
+    const value = {
+      memberEpoch: -2,
+      previousMemberEpoch: 6,
+      state: 0,
+      assignedPartitions: [complete, { ...other, ...change }],
+      partitionsPendingRevocation: [],
+    };
+    const expected = assignmentEpochs ? [complete, { ...other, assignmentEpochs }] : [complete];
+    expect(assignmentFromRecord(value, FIRST_ASSIGNMENT).assigned).toEqual(expected);
+  },
+);
+
+test('the difference of two lists is right whichever entries they share', () => {
+  // Even different topics have the same array.
+  const partitions = [0];
+  const entries = withEpoch(
+    [...'abcd'].map((topicId) => ({ topicId, partitions })),
+    1,
+  );
+  const subset = (bits: number) => entries.filter((_, at) => bits & (1 << at));
+  const allBits = Array.from({ length: 16 }, (_, bits) => bits);
+  for (const owned of allBits) {
+    const differences = allBits.map((other) =>
+      keysOf(without(subset(owned), subset(other))).join(),
+    );
+    expect(differences).toEqual(allBits.map((other) => keysOf(subset(owned & ~other)).join()));
+  }
+});
+
+test('partitions stay sorted and keep their epochs, and topics without any are dropped', () => {
+  const ofT = (...partitions: number[]) => [{ topicId: 't', partitions }];
+  expect(listOf(['t:10', 't:9'])).toEqual(ofT(9, 10));
+  const owned = union(withEpoch(ofT(0, 2), 5), withEpoch(ofT(1), 6));
+  expect(without(owned, ofT(0, 3, 4))).toEqual([
+    { topicId: 't', partitions: [1, 2], assignmentEpochs: [6, 5] },
+  ]);
+  expect(without(owned, ofT(2, 1, 0))).toEqual([]);
+  expect(withEpoch(ofT(), 1)).toEqual([]);
+});

@@ -1,6 +1,6 @@
 /** The assignor `simple` of share groups. */
-import { keysOf, type PartitionList } from '../../src/group/epochs/partitions';
-import { assignShares } from '../../src/group/share/assignor';
+import { keysOf, type PartitionList } from '../../../src/group/epochs/partitions';
+import { assignShares } from '../../../src/group/share/assignor';
 
 type Targets = ReadonlyMap<string, PartitionList>;
 
@@ -72,4 +72,36 @@ test('with different subscriptions, each member reads each of its topics and no 
   expect(shown(first)).toEqual(['a:0', 'a:0,b:0,b:2', 'b:1,b:3', '']);
   const second = assign(sizes, { A: ['b'], B: ['a'], C: ['b'] }, first);
   expect(shown(second)).toEqual(['b:0,b:2', 'a:0', 'b:1,b:3']);
+});
+
+test.each([
+  ['a member keeps its extra partition', 3, '0 12', '0 12'],
+  ['only as many members keep an extra partition as are left over', 4, '01 23 ', '01 2 3'],
+  ['a member keeps only one extra partition', 5, '01234 ', '012 34'],
+  ['targets are sorted', 4, '3 2', '03 12'],
+  ['a new partition goes to a member without an extra one', 5, '01 2 3', '01 24 3'],
+  ['a partition is shared only if there are more members', 2, '0 0', '0 1'],
+  ['shared partitions have the same number of members', 2, '0 0 0 0', '0 0 1 1'],
+  ['no member gets a partition twice', 2, '1 0 0', '1 01 0'],
+])('%s', (_, size, before, after) => {
+  // Each word has the partitions of one member.
+  const previous: Targets = new Map(
+    before
+      .split(' ')
+      .map((word, index) => [`m${index}`, [{ topicId: 'a', partitions: [...word].map(Number) }]]),
+  );
+  const targets = assign({ a: size }, equalMembers(previous.size), previous);
+  expect([...targets.values()].map((target) => target[0]?.partitions.join('')).join(' ')).toBe(
+    after,
+  );
+});
+
+test('a new member gets a target even if it is empty, but an unchanged target is omitted', () => {
+  const members = [
+    { memberId: 'old', topicNames: [], target: [] },
+    { memberId: 'new', topicNames: [], target: undefined },
+  ];
+  expect(assignShares({ topics: [], members })).toEqual([
+    { memberId: 'new', instanceId: null, target: [] },
+  ]);
 });
