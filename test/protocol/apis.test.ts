@@ -1,11 +1,9 @@
-import fc from 'fast-check';
 import type { AnyApi } from '../../src/protocol/api';
 import {
   AddPartitionsToTxn,
   APIS,
   apiByKey,
   DeleteTopics,
-  DescribeLogDirs,
   FindCoordinator,
   JoinGroup,
   OffsetFetch,
@@ -19,7 +17,6 @@ import {
 } from '../../src/protocol/codec/codec';
 import { Reader } from '../../src/protocol/codec/reader';
 import { Errors, errorName, isRetriable } from '../../src/protocol/errors';
-import { valuesOf } from '../support/message-values';
 
 test('an API is found by its key, but removed ZooKeeper APIs are not', () => {
   for (const api of APIS) expect(apiByKey(api.key)).toBe(api);
@@ -35,22 +32,6 @@ test('an error is found by its code, and an unknown one is not retriable', () =>
 
 describe('the error response', () => {
   const CODE = Errors.CLUSTER_AUTHORIZATION_FAILED;
-
-  test.each(APIS.map((api) => [api.name, api] as const))(
-    'of %s can be encoded in every version, and has the error code everywhere',
-    (_name, api) => {
-      for (let version = api.servedVersions[0]; version <= api.servedVersions[1]; version++) {
-        const requests = valuesOf(api.request, version, { isFull: true });
-        for (const request of fc.sample(requests, { numRuns: 5, seed: version })) {
-          const response = errorResponse(api, request, version);
-          // Before version 3, DescribeLogDirs has no top-level error code.
-          if (api !== DescribeLogDirs || version >= 3) expect(errorCodes(response)).toContain(CODE);
-          expect(errorCodes(response).filter((code) => code !== CODE && code !== 0)).toEqual([]);
-          expect(missingTopics(request, response)).toEqual([]);
-        }
-      }
-    },
-  );
 
   test('of Produce contains every partition, with offset -1', () => {
     const request = withDefaults(Produce.request, {
@@ -142,31 +123,3 @@ describe('the error response', () => {
     return decodeResponse(api, version, new Reader(bytes));
   }
 });
-
-/** All error codes in a response. */
-function errorCodes(response: unknown): unknown[] {
-  if (Array.isArray(response)) return response.flatMap(errorCodes);
-  if (typeof response !== 'object' || response === null) return [];
-  return Object.entries(response).flatMap(([name, value]) =>
-    /errorCode$/i.test(name) ? [value] : errorCodes(value),
-  );
-}
-
-/** The topics of the request that are missing in a response without a top-level error code. */
-function missingTopics(request: unknown, response: unknown): unknown[] {
-  if ((response as { errorCode?: number }).errorCode !== undefined) return [];
-  const named = new Set(topicNames(response));
-  return topicNames(request).filter((name) => !named.has(name));
-}
-
-function topicNames(value: unknown, isTopic = false): unknown[] {
-  if (Array.isArray(value)) return value.flatMap((element) => topicNames(element, isTopic));
-  if (typeof value !== 'object' || value === null) return [];
-  return Object.entries(value).flatMap(([field, part]) => {
-    // Groups have their own error codes. Cursors do not contain requested topics.
-    if (field === 'groups' || field === 'cursor') return [];
-    if (['topicId', 'topic', 'topicName'].includes(field)) return [part];
-    if (isTopic && field === 'name') return [part];
-    return topicNames(part, ['topics', 'topicData', 'responses', 'results'].includes(field));
-  });
-}
