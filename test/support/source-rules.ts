@@ -8,10 +8,16 @@ export interface SourceFile {
   readonly tree: ts.SourceFile;
 }
 
+/** No rule looks for comments in the tree, so the parser can skip them. */
+const PARSER_OPTIONS: ts.CreateSourceFileOptions = {
+  languageVersion: ts.ScriptTarget.ES2022,
+  jsDocParsingMode: ts.JSDocParsingMode.ParseNone,
+};
+
 export const parse = (path: string, text: string): SourceFile => ({
   path,
   text,
-  tree: ts.createSourceFile(path, text, ts.ScriptTarget.ES2022, true),
+  tree: ts.createSourceFile(path, text, PARSER_OPTIONS, true),
 });
 
 /** Returns all string literals and the fixed parts of template literals. */
@@ -42,7 +48,6 @@ const ALLOWED_EXPORTS: Readonly<Record<string, RegExp>> = {
 /** Finds uses of the operating system that only the platform may make, as `path:line what`. */
 export function forbiddenUses({ path, tree }: SourceFile): string[] {
   const found: string[] = [];
-  const own = declaredNames(tree);
   const namespaces = new Map<string, RegExp>();
   const report = (node: ts.Node, what: string): void => {
     const { line } = tree.getLineAndCharacterOfPosition(node.getStart());
@@ -52,7 +57,7 @@ export function forbiddenUses({ path, tree }: SourceFile): string[] {
     if (ts.isImportDeclaration(node)) checkImport(node, namespaces, report);
     else if (ts.isCallExpression(node)) checkCall(node, report);
     else if (ts.isPropertyAccessExpression(node)) checkAccess(node, namespaces, report);
-    else if (ts.isIdentifier(node) && isForbiddenGlobal(node, own)) report(node, node.text);
+    else if (ts.isIdentifier(node) && isForbiddenGlobal(node, tree)) report(node, node.text);
   });
   return found;
 }
@@ -61,7 +66,8 @@ export function forbiddenUses({ path, tree }: SourceFile): string[] {
  * Finds uses of `instanceof` with built-in classes, as `path:line what`. They fail for objects of
  * another realm, and test runners create a separate realm for an embedded broker.
  */
-export function realmChecks({ path, tree }: SourceFile): string[] {
+export function realmChecks({ path, text, tree }: SourceFile): string[] {
+  if (!text.includes('instanceof')) return [];
   const found: string[] = [];
   const own = declaredNames(tree);
   visit(tree, (node) => {
@@ -161,8 +167,8 @@ function declaredNames(tree: ts.SourceFile): ReadonlySet<string> {
   return names;
 }
 
-function isForbiddenGlobal(node: ts.Identifier, own: ReadonlySet<string>): boolean {
-  if (!FORBIDDEN_GLOBALS.has(node.text) || own.has(node.text)) return false;
+function isForbiddenGlobal(node: ts.Identifier, tree: ts.SourceFile): boolean {
+  if (!FORBIDDEN_GLOBALS.has(node.text) || declaredNames(tree).has(node.text)) return false;
   const { parent } = node;
   // A property or member with the same name is not the global.
   if (ts.isPropertyAccessExpression(parent)) {

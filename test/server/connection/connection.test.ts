@@ -282,11 +282,12 @@ describe('limits', () => {
       Array.from({ length: 1000 }, (_, index) => heartbeatBytes('g', index)),
     );
     let sent = 0;
-    for (let round = 0; round < 400; round += 1) {
+    for (let round = 0; round < 120; round += 1) {
       client.link.write(some);
       sent += 1000;
       await world.advance(10);
     }
+    await world.advance(1000);
     expect(executed.length).toBeLessThan(sent);
     client.link.resume();
     await world.advance(60_000);

@@ -35,7 +35,8 @@ test.each<[string, string, Record<string, string>, () => Buffer, string, number?
 ])('%s is logged once, with %s', async (_, setting, settings, records, error, version = 9) => {
   const node = await WholeNode.start();
   await node.createTopic('t', settings);
-  const errors = [await produce(node, records(), version), await produce(node, records(), version)];
+  const batch = records();
+  const errors = [await produce(node, batch, version), await produce(node, batch, version)];
   expect(errors).toEqual([error, error]);
   expect(warningsOf(node)).toMatchObject([naming(setting)]);
 });

@@ -11,6 +11,9 @@ export interface RawResponse {
   readonly frame: Buffer;
 }
 
+/** Some tests open thousands of clients. They can share this, because each copies what it reads. */
+const READ_BUFFER = Buffer.alloc(1024 * 1024);
+
 export class RawClient implements LinkOwner {
   readonly link: Link;
   isOpen = false;
@@ -20,7 +23,6 @@ export class RawClient implements LinkOwner {
   arrivals = 0;
   receivedBytes = 0;
   #bytes = Buffer.alloc(0);
-  readonly #buffer = Buffer.alloc(1024 * 1024);
   readonly #responses: RawResponse[] = [];
   #nextCorrelationId = 1;
 
@@ -58,13 +60,13 @@ export class RawClient implements LinkOwner {
   }
 
   buffer(): Uint8Array {
-    return this.#buffer;
+    return READ_BUFFER;
   }
 
   received(length: number): void {
     this.arrivals += 1;
     this.receivedBytes += length;
-    this.#bytes = Buffer.concat([this.#bytes, this.#buffer.subarray(0, length)]);
+    this.#bytes = Buffer.concat([this.#bytes, READ_BUFFER.subarray(0, length)]);
     while (this.#bytes.length >= 4) {
       const end = 4 + this.#bytes.readInt32BE(0);
       if (this.#bytes.length < end) return;
