@@ -135,6 +135,7 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
   --list        prints all suites and tests, and marks the long ones
   --only        runs only the tests (kafkajs: the files) that match this regular expression
   --rounds      kafkajs and examples: runs the tests several times on the same brokers;
+                apache-kafka: runs each test several times, and counts every result;
                 idle: runs the tests of the shop several times;
                 registry-avro: tries that many times as many seeds
   --runs        guarantees: runs each test N times, with all its setups in turn; 6 covers all;

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { KAFKA_VERSION, missingJars, QUICK_JVM } from '../../support/apache-kafka';
 import { cacheDir, installOnce } from '../../support/cache';
-import { isInstalled, runOrThrow } from '../../support/process';
+import { isInstalled, run, runOrThrow } from '../../support/process';
 import type { Broker } from './expectations';
 
 const MODULES_WITH_TESTS = ['kafka_2.13', 'kafka-server', 'kafka-storage', 'kafka-tools'];
@@ -55,11 +55,23 @@ const CLASSES_DIR = join(BUILD_DIR, 'classes');
 const TEST_LIST = join(BUILD_DIR, 'tests.txt');
 const CLASS_PATH = [CLASSES_DIR, join(HOME, 'libs', '*')].join(delimiter);
 
-/** Returns why the harness cannot be installed, or undefined when it is ready. */
+/**
+ * Returns why this machine cannot run the tests, or undefined when the harness is ready. Throws if
+ * the harness does not build, because CI would otherwise skip the suite and succeed.
+ */
 export async function missingHarness(): Promise<string | undefined> {
-  if (!(await isInstalled('javac'))) return 'no JDK (17 or newer) is installed';
+  if (!(await hasJdk())) return 'no JDK (17 or newer) is installed';
   const reason = await missingJars(HOME, ARTIFACTS, EXCLUDED_ARTIFACTS);
-  return reason ?? installOnce("the harness for Kafka's tests", BUILD_DIR, buildHarness);
+  if (reason !== undefined) return reason;
+  const buildError = await installOnce("the harness for Kafka's tests", BUILD_DIR, buildHarness);
+  if (buildError !== undefined) throw new Error(buildError);
+  return undefined;
+}
+
+/** A `javac` can be too old, and macOS has one even without a JDK. */
+async function hasJdk(): Promise<boolean> {
+  if (!(await isInstalled('javac'))) return false;
+  return (await run('javac', ['--release', '17', '-version'])).exitCode === 0;
 }
 
 async function buildHarness(): Promise<void> {

@@ -1,7 +1,8 @@
 /**
  * Runs the nodes of one worker, because a process for each node would cost more than most tests.
  * The worker's JVM sends one command per connection, as a line of JSON, to the Unix socket that the
- * argument names. A failed node or any unexpected error ends this process, which fails the suite.
+ * first argument names. The other arguments are options of `ottla start` for all nodes.
+ * A failed node or any unexpected error ends this process, which fails the suite.
  */
 import { ok } from 'node:assert';
 import { once } from 'node:events';
@@ -19,6 +20,7 @@ import type { Platform } from '../../../src/platform/platform';
 
 type UsersByListener = Readonly<Record<string, string>>;
 
+const [socketPath, ...startArgs] = process.argv.slice(2);
 const nodes = new Map<string, { node: KafkaNode; platform: Platform }>();
 const users = new Map<string, UsersByListener>();
 
@@ -30,7 +32,7 @@ const COMMANDS = {
 
   /** Does what `ottla start FILE` does, except for printing and handling signals. */
   async start(key: string, file: string, jaasFile: string | null): Promise<void> {
-    const options = parseStartArgs(jaasFile ? [file, '--env'] : [file]);
+    const options = parseStartArgs([file, ...startArgs, ...(jaasFile ? ['--env'] : [])]);
     ok(options);
     const variables = jaasFile
       ? { KAFKA_OPTS: `-Djava.security.auth.login.config=${jaasFile}` }
@@ -124,7 +126,7 @@ function accept(socket: Socket): void {
 async function main(): Promise<void> {
   // The input also ends if the driver is killed.
   process.stdin.on('end', () => process.exit()).resume();
-  await once(createServer(accept).listen(process.argv[2]), 'listening');
+  await once(createServer(accept).listen(socketPath), 'listening');
   process.stdout.write('ready\n');
 }
 

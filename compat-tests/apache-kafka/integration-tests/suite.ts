@@ -1,7 +1,7 @@
 /** Runs the integration tests from Apache Kafka's published jars on ottla, or on Kafka itself. */
 import { availableParallelism } from 'node:os';
 import { freePorts } from '../../support/free-port';
-import { temporaryDir } from '../../support/ottla';
+import { commonOptions, temporaryDir } from '../../support/ottla';
 import type { ClientTestsSuite, SuiteOptions } from '../../support/suite';
 import {
   type Broker,
@@ -25,13 +25,17 @@ const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 export const suite: ClientTestsSuite = { name: 'apache-kafka', missing: missingHarness, runTests };
 
 async function runTests(options: SuiteOptions) {
+  if (options.isReference && commonOptions.length > 0) {
+    throw new Error('--set applies only to ottla: remove it or --reference');
+  }
   const expectations = readExpectations();
   checkCoverage(expectations, listTests());
   const { selected, excluded } = selectTests(expectations, options, print);
   // The runner reports a pattern that matches nothing.
   if (selected.length === 0) return { passed: 0, failed: 0, skipped: 0 };
 
-  const run = new Run(options.isReference ? 'kafka' : 'ottla', selected);
+  const queue = Array.from({ length: options.rounds }, () => selected).flat();
+  const run = new Run(options.isReference ? 'kafka' : 'ottla', queue);
   await run.execute();
   const { report, isInterrupted } = run;
   report.printSummary(excluded.length);

@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { build } from 'esbuild';
 import { QUICK_JVM } from '../../support/apache-kafka';
+import { commonOptions } from '../../support/ottla';
 import { killOnExit } from '../../support/process';
 import type { Broker, Result } from './expectations';
 import { getClassPath } from './install';
@@ -64,7 +65,7 @@ export class Worker {
     this.#dir = mkdtempSync(join(runDir, 'worker-'));
     this.logFile = join(this.#dir, 'output.log');
     if (broker === 'ottla') {
-      const args = [join(runDir, 'node-server.js'), SOCKET];
+      const args = [join(runDir, 'node-server.js'), SOCKET, ...commonOptions];
       this.#nodeServerReady = readLine(this.#spawn('ottla', process.execPath, args));
     }
     this.#jvm = this.#spawn('The JVM', 'java', [

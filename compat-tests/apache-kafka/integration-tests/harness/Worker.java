@@ -77,7 +77,7 @@ public final class Worker {
         .build();
   }
 
-  /** A test passes if at least one of its variants has passed, and none has failed. */
+  /** A test passes only if it has variants, and all of them have passed. */
   private static Result summarize(TestExecutionSummary summary, PrintStream log) {
     List<String> messages = new ArrayList<>();
     for (var failure : summary.getFailures()) {
@@ -86,6 +86,8 @@ public final class Worker {
       messages.add(failure.getException().toString());
     }
     if (!messages.isEmpty()) return new Result("failed", messages);
-    return new Result(summary.getTestsSucceededCount() > 0 ? "passed" : "skipped", messages);
+    long passedCount = summary.getTestsSucceededCount();
+    boolean hasPassed = passedCount > 0 && passedCount == summary.getTestsFoundCount();
+    return new Result(hasPassed ? "passed" : "skipped", messages);
   }
 }
