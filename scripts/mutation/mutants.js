@@ -38,7 +38,8 @@ function describeMutant(mutant) {
 const isSampled = (result) => result.statusReason !== NOT_SAMPLED;
 
 /** Formats the result of a mutant. In a result, lines and columns count from 1. */
-function formatResult({ status, statusReason, fileName, location: { start, end }, replacement }) {
+function formatResult({ status, statusReason, testsCompleted, fileName, location, replacement }) {
+  const { start, end } = location;
   const heading = `${status.padEnd(8)} ${relative('.', fileName)}:${start.line}:${start.column}`;
   if (status === 'Killed' || status === 'RuntimeError') return `${heading}: ${statusReason}`;
 
@@ -47,7 +48,8 @@ function formatResult({ status, statusReason, fileName, location: { start, end }
   const original = [...lines.slice(start.line - 1, end.line - 1), lastLine]
     .join('\n')
     .slice(start.column - 1);
-  return `${heading}\n  - ${shorten(original)}\n  + ${shorten(replacement)}`;
+  const remark = testsCompleted === 0 ? ' (no test runs this code)' : '';
+  return `${heading}${remark}\n  - ${shorten(original)}\n  + ${shorten(replacement)}`;
 }
 
 function shorten(code) {

@@ -16,6 +16,7 @@ import { describeMutant, formatResult, isSampled, NOT_SAMPLED } from './mutants.
 const JEST = createRequire(import.meta.url).resolve('jest/bin/jest');
 /** Code that runs this many times as often as without the mutant is in an endless loop. */
 const HIT_LIMIT_FACTOR = 100;
+const MIN_HIT_LIMIT = 1_000_000;
 const MIN_TEST_TIMEOUT_MS = 10_000;
 
 /** Stryker creates one in each of its processes, whose working directory is the temporary copy. */
@@ -55,7 +56,8 @@ class JestRunner {
     if (files.length === 0) return { status: MutantRunStatus.Survived, nrOfTests: 0 };
 
     const paths = files.map(({ path }) => path);
-    const hitLimit = HIT_LIMIT_FACTOR * Math.max(...files.map(({ hits }) => hits[mutant.id]));
+    const maxHits = Math.max(...files.map(({ hits }) => hits[mutant.id]));
+    const hitLimit = MIN_HIT_LIMIT + HIT_LIMIT_FACTOR * maxHits;
     const timeoutsMs = files.map(({ durationMs }) => this.#options.timeoutFactor * durationMs);
     const timeouts = {
       testTimeoutMs: MIN_TEST_TIMEOUT_MS + Math.max(...timeoutsMs),
@@ -65,8 +67,15 @@ class JestRunner {
 
     const nrOfTests = files.length;
     if (run.hasPassed) return { status: MutantRunStatus.Survived, nrOfTests };
+
+    const failedTest = /^FAIL (.+)/m.exec(run.output)?.[1];
+    // An overloaded machine can cause a timeout or a crash too.
+    const needsControlRun = run.hasTimedOut || failedTest === undefined;
+    if (needsControlRun && !this.#runJest(paths, {}, timeouts).hasPassed) {
+      return { status: MutantRunStatus.Error, errorMessage: 'the tests also fail without it' };
+    }
     if (run.hasTimedOut) return { status: MutantRunStatus.Timeout };
-    const failureMessage = /^FAIL (.+)/m.exec(run.output)?.[1] ?? 'Jest crashed';
+    const failureMessage = failedTest ?? 'the process crashed';
     return { status: MutantRunStatus.Killed, failureMessage, killedBy: [], nrOfTests };
   }
 
