@@ -129,7 +129,9 @@ export const LENIENCIES = {
     kafka:
       'A broker asks the controller for 1,000 producer ids when it first needs one. So the first ' +
       'producer of a cluster gets the id 0.',
-    ottla: 'Each broker asks at startup, so the first producer need not wait. Its id can be 1000.',
+    ottla:
+      'Each broker asks at startup, so the first producer need not wait. Its id depends on the ' +
+      'broker that it asks.',
   },
   'crash-detection': {
     kafka: 'The partitions of a crashed broker get new leaders when its session ends, after 9 s.',

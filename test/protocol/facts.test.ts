@@ -158,10 +158,10 @@ test('the comparison names each new, removed, changed and moved fact once', () =
 
 /** Throws a plain list, because Jest's diff would not say to which message a field belongs. */
 function expectSameFacts(file: string, ottlaLines: string[], kafkaLines = readFacts(file)): void {
-  const differences = listDifferences(kafkaLines, ottlaLines);
-  const acceptedDifferences = readFacts('../accepted-differences.txt')
-    .filter((line) => line.startsWith(`${file} `))
-    .map((line) => line.slice(file.length + 1));
+  const differences = listDifferences(kafkaLines, ottlaLines).map((line) => `${file} ${line}`);
+  const acceptedDifferences = readFacts('../accepted-differences.txt').filter((line) =>
+    line.startsWith(`${file} `),
+  );
   const problems = differences.filter((line) => !acceptedDifferences.includes(line));
   for (const line of acceptedDifferences) {
     if (!differences.includes(line)) problems.push(`outdated in accepted-differences.txt: ${line}`);

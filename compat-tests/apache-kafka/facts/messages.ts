@@ -34,6 +34,7 @@ export function formatMessages(
   messages: readonly MessageDefinition[],
   oldMessages: readonly MessageDefinition[],
 ): string[] {
+  // Kafka has renamed these. A removed API keeps its definition, with no valid version.
   const renamedMessages = oldMessages.filter((old) => !findByName(messages, old.name));
   return [...messages, ...renamedMessages]
     .filter(({ validVersions }) => validVersions !== 'none')

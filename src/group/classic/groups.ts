@@ -52,6 +52,7 @@ export class ClassicGroups implements GroupTypeHandler, ClassicProtocol {
     if (errorCode !== Errors.NONE) return respond(ticket, joinError(memberId, errorCode));
     const handler = this.handlerOf(groupId);
     if (handler !== this && !handler.isUnused(groupId)) {
+      // Kafka omits the member id here.
       return respond(ticket, joinError('', Errors.INCONSISTENT_GROUP_PROTOCOL));
     }
     const joined = this.#join(request, caller, ticket, env);
