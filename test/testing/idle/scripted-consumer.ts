@@ -1,4 +1,6 @@
 /** A consumer that sends only the requests that a test tells it to. */
+import type { Channel } from '../../../src/client/channel';
+import type { Clock } from '../../../src/platform/platform';
 import {
   Fetch,
   FindCoordinator,
@@ -9,29 +11,35 @@ import {
   SyncGroup,
 } from '../../../src/protocol/apis';
 import { encodeAssignment, encodeSubscription } from '../../../src/protocol/consumer-protocol';
-import { eventually } from '../../support/eventually';
-import { channelTo } from './support';
+import { NotReadyError, waitFor } from '../../../src/testing/helpers/wait';
+
+export type ScriptedConsumer = Awaited<ReturnType<typeof scriptedConsumer>>;
 
 /** A consumer that uses `assign()` until it joins. */
-export async function scriptedConsumer(broker: { readonly port: number }, groupId: string) {
-  const channel = await channelTo(broker);
-  await eventually(async () => {
+export async function scriptedConsumer(channel: Channel, clock: Clock, groupId: string) {
+  await waitFor({ call: 'scriptedConsumer()', clock, timeout: 60_000 }, async () => {
     await channel.request(FindCoordinator, 1, { key: groupId });
     const { errorCode } = await channel.request(OffsetFetch, 3, { groupId, topics: [] });
-    return errorCode === 0 || undefined;
+    if (errorCode !== 0) throw new NotReadyError(`the coordinator sends error ${errorCode}`);
   });
+  const sendJoin = (version: number, topics: string[], assignor: string) =>
+    channel.request(JoinGroup, version, {
+      groupId,
+      memberId: '',
+      sessionTimeoutMs: 600_000,
+      rebalanceTimeoutMs: 600_000,
+      protocolType: 'consumer',
+      protocols: [{ name: assignor, metadata: encodeSubscription({ topics }) }],
+    });
   let member = { memberId: '', generationId: -1 };
   return {
     channel,
-    async join(...topics: string[]) {
-      const { memberId, generationId } = await channel.request(JoinGroup, 3, {
-        groupId,
-        memberId: '',
-        sessionTimeoutMs: 600_000,
-        rebalanceTimeoutMs: 600_000,
-        protocolType: 'consumer',
-        protocols: [{ name: 'range', metadata: encodeSubscription({ topics }) }],
-      });
+    /** From version 4 on, the first JoinGroup only returns an id (KIP-394). */
+    requestMemberId: () => sendJoin(4, [], 'range'),
+    lookUpOffset: (name: string) =>
+      channel.request(OffsetFetch, 3, { groupId, topics: [{ name, partitionIndexes: [0] }] }),
+    async join(topics: string[], assignor = 'range') {
+      const { memberId, generationId } = await sendJoin(3, topics, assignor);
       member = { memberId, generationId };
       const assignedPartitions = topics.map((topic) => ({ topic, partitions: [0, 1] }));
       const assignments = [{ memberId, assignment: encodeAssignment({ assignedPartitions }) }];
@@ -67,7 +75,12 @@ export async function scriptedConsumer(broker: { readonly port: number }, groupI
       }),
     async leave({ staysConnected = false } = {}) {
       await channel.request(LeaveGroup, 1, { groupId, memberId: member.memberId });
-      if (!staysConnected) channel.close();
+      if (!staysConnected) await this.disconnect();
+    },
+    /** On a simulated clock, the broker has noticed the close when this resolves. */
+    async disconnect() {
+      channel.close();
+      await clock.sleep(1);
     },
   };
 }
