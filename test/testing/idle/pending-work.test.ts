@@ -144,8 +144,7 @@ describe('consumers with assign()', () => {
     await broker.expectIdle(BILLING);
     await broker.write('orders');
     await broker.expectBusy('group billing has not committed orders-0 at offset 1');
-    await billing.disconnect();
-    await broker.expectIdle();
+    await Promise.all([broker.expectIdle({ timeout: 50 }), billing.disconnect()]);
   });
 
   test('another connection counts if it has the client id and fetches a partition of the group', async () => {
