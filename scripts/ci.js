@@ -19,6 +19,8 @@ const ifSampled = all && !full ? ['--sample', sample] : [];
 const ifAll = all ? ['--all'] : [];
 /** How many suites of each load run at the same time. The figures suit two cores. */
 const CONCURRENCY = all ? { waits: 3, computes: 2, timed: 2 } : { waits: 2, computes: 1, timed: 1 };
+/** The nightly job must fail if it skips these suites, for example after a failed download. */
+const REQUIRED_SUITES = full ? ['apache-kafka'] : [];
 
 const INSTALL = {
   name: "Debian's packages",
@@ -56,9 +58,10 @@ function suitesWith(load) {
   return SCHEDULE.filter((suite) => suite.load === load)
     .filter(({ scope }) => scope === 'ci' || (all && scope === 'all'))
     .sort((first, second) => second.seconds - first.seconds)
-    .map(({ name }) =>
-      script(name, 'skippable', 'compat', all ? '--all' : '--short', name, ...ifSampled),
-    );
+    .map(({ name }) => {
+      const counts = REQUIRED_SUITES.includes(name) ? 'printed' : 'skippable';
+      return script(name, counts, 'compat', all ? '--all' : '--short', name, ...ifSampled);
+    });
 }
 
 async function main() {
