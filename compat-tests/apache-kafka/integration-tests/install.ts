@@ -48,7 +48,7 @@ const SOURCES = readdirSync(SOURCE_DIR)
 
 // The names of these directories change with their inputs, so the cache is never outdated.
 const digest = (inputs: readonly unknown[]): string => hash('sha1', inputs.join()).slice(0, 8);
-const HOME = cacheDir(`kafka-tests-${KAFKA_VERSION}-${digest(ARTIFACTS)}`);
+const HOME = cacheDir(`kafka-tests-${KAFKA_VERSION}-${digest([ARTIFACTS, EXCLUDED_ARTIFACTS])}`);
 const BUILD_DIR = join(HOME, `build-${digest(SOURCES.map((path) => readFileSync(path)))}`);
 
 const CLASSES_DIR = join(BUILD_DIR, 'classes');
