@@ -69,7 +69,9 @@ final class NodeSettings {
       int controllerId = controller.config.nodeId();
       properties.put(VOTERS, controllerId + "@localhost:" + controller.controllerPort());
     }
-    if (replacesPrincipalBuilder()) properties.remove(PRINCIPAL_BUILDER);
+    if (canReplacePrincipalBuilders()) {
+      properties.keySet().removeIf(name -> name.toString().endsWith(PRINCIPAL_BUILDER));
+    }
     // For the anonymous user, this authorizer allows everything.
     if (SCRAM_TEST_AUTHORIZER.equals(properties.get(AUTHORIZER))) {
       properties.put(AUTHORIZER, StandardAuthorizer.class.getName());
@@ -85,11 +87,14 @@ final class NodeSettings {
 
   /** Asks the test's principal builder, which ottla cannot load, for the user of each listener. */
   Map<String, String> usersByListener() throws ClassNotFoundException {
-    if (!replacesPrincipalBuilder()) return Map.of();
-    String className = format(config.originals().get(PRINCIPAL_BUILDER));
-    var builder = Utils.newInstance(className, KafkaPrincipalBuilder.class);
+    if (!canReplacePrincipalBuilders()) return Map.of();
+    Object defaultClass = config.originals().get(PRINCIPAL_BUILDER);
     Map<String, String> users = new HashMap<>();
     for (String listener : portsByListener.keySet()) {
+      String setting = new ListenerName(listener).configPrefix() + PRINCIPAL_BUILDER;
+      Object builderClass = config.originals().getOrDefault(setting, defaultClass);
+      if (builderClass == null) continue;
+      var builder = Utils.newInstance(format(builderClass), KafkaPrincipalBuilder.class);
       var context = new PlaintextAuthenticationContext(InetAddress.getLoopbackAddress(), listener);
       users.put(listener, builder.build(context).getName());
     }
@@ -97,10 +102,9 @@ final class NodeSettings {
   }
 
   /** With TLS or SASL, a builder can depend on more than the listener. */
-  private boolean replacesPrincipalBuilder() {
-    return config.originals().containsKey(PRINCIPAL_BUILDER)
-        && CollectionConverters.asJava(config.listeners()).stream()
-            .allMatch(listener -> listener.securityProtocol() == SecurityProtocol.PLAINTEXT);
+  private boolean canReplacePrincipalBuilders() {
+    return CollectionConverters.asJava(config.listeners()).stream()
+        .allMatch(listener -> listener.securityProtocol() == SecurityProtocol.PLAINTEXT);
   }
 
   /** Replaces each port 0, and removes the listeners of a broker role that does not run. */

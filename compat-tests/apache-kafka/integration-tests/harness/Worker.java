@@ -55,18 +55,18 @@ public final class Worker {
       System.setErr(log);
       System.clearProperty(JaasUtils.JAVA_LOGIN_CONFIG_PARAM);
 
+      String[] classAndMethod = input.nextLine().split("#");
+      Class<?> type = Class.forName(classAndMethod[0], false, Worker.class.getClassLoader());
       var listener = new SummaryGeneratingListener();
-      launcher.execute(select(input.nextLine()), listener);
+      launcher.execute(select(type, classAndMethod[1]), listener);
       Ports.endTest();
       OttlaNode.closeAll();
-      results.println(json.writeValueAsString(summarize(listener.getSummary(), log)));
+      results.println(json.writeValueAsString(summarize(listener.getSummary(), type, log)));
     }
   }
 
-  private static LauncherDiscoveryRequest select(String test) throws ClassNotFoundException {
-    String[] classAndMethod = test.split("#");
-    Class<?> type = Class.forName(classAndMethod[0], false, Worker.class.getClassLoader());
-    Predicate<Method> hasName = method -> method.getName().equals(classAndMethod[1]);
+  private static LauncherDiscoveryRequest select(Class<?> type, String methodName) {
+    Predicate<Method> hasName = method -> method.getName().equals(methodName);
     var request = LauncherDiscoveryRequestBuilder.request();
     for (var method : ReflectionSupport.findMethods(type, hasName, TOP_DOWN)) {
       request.selectors(DiscoverySelectors.selectMethod(type, method));
@@ -78,16 +78,26 @@ public final class Worker {
   }
 
   /** A test passes only if it has variants, and all of them have passed. */
-  private static Result summarize(TestExecutionSummary summary, PrintStream log) {
+  private static Result summarize(TestExecutionSummary summary, Class<?> type, PrintStream log) {
     List<String> messages = new ArrayList<>();
     for (var failure : summary.getFailures()) {
       log.println("FAILED " + failure.getTestIdentifier().getDisplayName());
       failure.getException().printStackTrace(log);
-      messages.add(failure.getException().toString());
+      messages.add(describe(failure.getException(), type));
     }
     if (!messages.isEmpty()) return new Result("failed", messages);
     long passedCount = summary.getTestsSucceededCount();
     boolean hasPassed = passedCount > 0 && passedCount == summary.getTestsFoundCount();
     return new Result(hasPassed ? "passed" : "skipped", messages);
+  }
+
+  /** Adds the top stack frame in the test's class, because many assertions share a message. */
+  private static String describe(Throwable error, Class<?> type) {
+    for (StackTraceElement frame : error.getStackTrace()) {
+      if (frame.getClassName().equals(type.getName())) {
+        return error + " at " + frame.getFileName() + ":" + frame.getLineNumber();
+      }
+    }
+    return error.toString();
   }
 }
