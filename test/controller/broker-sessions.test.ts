@@ -47,7 +47,7 @@ describe('a session', () => {
     },
   );
 
-  test('keeps the highest applied offset, and does not start with one', () => {
+  test('keeps the highest applied offset, and is not started by an applied offset', () => {
     const sessions = setUp();
     for (const offset of [7, 9, 8]) sessions.apply({ kind: 'applied', broker: 1, offset });
     expect(sessions.get(1)?.metadataOffset).toBe(9);

@@ -12,7 +12,7 @@ import { LogDir } from '../../src/storage/log-dir/log-dir';
 import type { FaultyDisk } from '../storage/faulty-disk';
 import { DEFAULT_QUORUM_SETTINGS } from '../support/settings';
 import { TestWorld } from '../support/world';
-import { endpointsOf, keyOf, requests, responses } from './core/messages';
+import { endpointsOf, keyOf, leaderOf, requests, responses } from './core/messages';
 import { createDisk, LOG } from './log/files';
 import { StringListener, stringSerde } from './string-listener';
 
@@ -131,6 +131,14 @@ export function respondWithBatches(
   const outcome = { kind: 'batches', batches: fetchedBatches(Buffer.concat(batches)) } as const;
   const leader = { leaderId: 2, epoch: node.client.election.epoch, endpoints: [] };
   return respond(node, responses.fetch({ leader, outcome, highWatermark }));
+}
+
+/** The leader resigns, and the node wins the pre-vote and the vote for the next epoch. */
+export async function winNextElection(node: ClientNode): Promise<void> {
+  const { epoch } = node.client.election;
+  await node.client.request(requests.endEpoch({ epoch }));
+  await respond(node, responses.vote({ leader: leaderOf(undefined, epoch) }));
+  await respond(node, responses.vote({ leader: leaderOf(undefined, epoch + 1) }));
 }
 
 /** Another voter tells the leader that it has the records before `fetchOffset`. */

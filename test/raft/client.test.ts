@@ -15,6 +15,7 @@ import {
   startLeader,
   startNode,
   watch,
+  winNextElection,
 } from './client-node';
 import { endAt, keyOf, leaderOf, requests, responses, voterOf } from './core/messages';
 import { batchOf, createDisk, LOG, writeSnapshot } from './log/files';
@@ -176,11 +177,11 @@ describe('a follower', () => {
   test('neither responds nor sends anything before its vote is durable', async () => {
     const node = await startFollower();
     node.disk.isSyncHeld = true;
-    const votes = [3, 3].map((id) =>
-      watch(node.client.request(requests.vote({ epoch: 5, candidate: keyOf(id) }))),
-    );
+    const request = requests.vote({ epoch: 5, candidate: keyOf(3) });
+    const votes = [watch(node.client.request(request)), watch(node.client.request(request))];
     await node.world.settle();
-    expect([votes, node.transport.sent.length]).toEqual([[{}, {}], 1]);
+    expect(votes.map(({ result }) => result)).toEqual([undefined, undefined]);
+    expect(node.transport.sent).toHaveLength(1);
     await releaseSyncs(node);
     expect(votes.map(({ result }) => result?.value)).toMatchObject([
       { isGranted: true },
@@ -320,9 +321,7 @@ describe('a leader', () => {
     const node = await startFollower();
     const { client } = node;
     await respondWithBatches(node, [batchOf(0, 4, 'a')], 1);
-    await client.request(requests.endEpoch());
-    for (const epoch of [4, 5])
-      await respond(node, responses.vote({ leader: leaderOf(undefined, epoch) }));
+    await winNextElection(node);
     expect(client.election).toEqual({ state: 'leader', epoch: 5, leaderId: 1, votedId: 1 });
     expect(client).toMatchObject({ isAboutToLead: true, previousLeader: { nodeId: 2 } });
     expect(() => client.append(5, ['b'])).toThrow(NotLeaderError);
@@ -377,9 +376,7 @@ describe('a leader', () => {
     );
     await respondWithBatches(node, [batchOf(3, 5, 'kept')], 4);
     expect(node.listener.strings).toEqual(['a', 'b', 'kept']);
-    await node.client.request(requests.endEpoch({ epoch: 5 }));
-    for (const epoch of [5, 6])
-      await respond(node, responses.vote({ leader: leaderOf(undefined, epoch) }));
+    await winNextElection(node);
     expect(node.client.counters).toMatchObject({
       appendedRecords: 5,
       commits: 2,

@@ -15,6 +15,7 @@ import {
   startLeader,
   startNode,
   watch,
+  winNextElection,
 } from './client-node';
 import { endAt, requests, responses, voterOf } from './core/messages';
 import {
@@ -293,12 +294,7 @@ describe('a snapshot that the node fetches', () => {
     await fetchFirstPart(node);
     await fetchRest(node);
     await releaseSyncs(node);
-    await node.client.request(requests.endEpoch());
-    for (const epoch of [4, 5])
-      await respond(
-        node,
-        responses.vote({ leader: { leaderId: undefined, epoch, endpoints: [] } }),
-      );
+    await winNextElection(node);
     const request = requests.fetch({ epoch: 5, fetchOffset: 20, lastFetchedEpoch: 3 });
     expect(await node.client.request(request)).toMatchObject({ outcome: { kind: 'read' } });
   });

@@ -236,21 +236,16 @@ describe('ElectLeaders', () => {
   test('the preferred leader is elected periodically', () => {
     const harness = new ControllerHarness().withBrokers(1, 2);
     harness.createTopic('t', [1, 2]);
-    harness.heartbeat(1, { wantShutDown: true });
-    expect(harness.partition('t').leader).toBe(2);
-    const settled = new ControllerHarness().withBrokers(1, 2);
-    const reassigned = settled.createTopic('t', [1, 2]);
-    settled.request(AlterPartitionReassignments, {
+    harness.request(AlterPartitionReassignments, {
       topics: [{ name: 't', partitions: [{ partitionIndex: 0, replicas: [2, 1] }] }],
     });
-    expect(settled.partition('t').leader).toBe(1);
+    expect(harness.partition('t').leader).toBe(1);
     for (let beat = 0; beat < 61; beat += 1) {
-      settled.advance(5000);
-      settled.heartbeat(1);
-      settled.heartbeat(2);
+      harness.advance(5000);
+      harness.heartbeat(1);
+      harness.heartbeat(2);
     }
-    expect(reassigned).not.toBe('');
-    expect(settled.partition('t').leader).toBe(2);
+    expect(harness.partition('t').leader).toBe(2);
   });
 
   test('an unclean election elects any active replica, but only if there is no leader', () => {

@@ -219,7 +219,8 @@ describe('CreateTopics', () => {
   test.each<[string, readonly (readonly [number, readonly number[]])[], RegExp]>([
     ['no brokers', [[0, []]], /empty replica list/],
     ['an unknown broker', [[0, [1, 9]]], /includes broker 9, but no such broker is registered/],
-    ['a duplicate broker', [[0, [1, 2, 1]]], /includes the broker 1 more than once/],
+    ['a duplicate broker', [[0, [1, 1]]], /includes the broker 1 more than once/],
+    ['a non-adjacent duplicate broker', [[0, [1, 2, 1]]], /includes the broker 1 more than once/],
     [
       'a duplicate partition',
       [
@@ -303,6 +304,7 @@ describe('CreateTopics', () => {
     );
     expect(result?.errorCode).toBe(0);
     const shown = result?.configs?.map(({ name }) => name) ?? [];
+    expect(shown).toContain('retention.ms');
     expect(shown).toEqual([...shown].sort());
   });
 
@@ -512,9 +514,10 @@ describe('DeleteTopics', () => {
     ]);
     const off = new ControllerHarness({ deleteTopicEnable: false }).withBrokers(1);
     off.createTopic('a', [1]);
-    expect(
-      names(off.request(DeleteTopics, { topicNames: ['a'], timeoutMs: 1 }, 3).responses),
-    ).toEqual(['TOPIC_DELETION_DISABLED']);
+    for (const version of [3, 5]) {
+      const { responses } = off.request(DeleteTopics, { topicNames: ['a'], timeoutMs: 1 }, version);
+      expect(names(responses)).toEqual(['TOPIC_DELETION_DISABLED']);
+    }
     expect(
       names(off.request(DeleteTopics, { topicNames: ['a'], timeoutMs: 1 }, 2).responses),
     ).toEqual(['INVALID_REQUEST']);

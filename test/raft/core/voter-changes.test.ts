@@ -310,7 +310,7 @@ describe('once per fetch timeout, a follower', () => {
     expect(fetchFor(node, FETCH_TIMEOUT_MS).kind).toBe(kind);
   });
 
-  test('may count an accepted update as a successful fetch', () => {
+  test('sends an update whose acceptance counts as a successful fetch', () => {
     const node = start.follower({ isStatic: true });
     fetchFor(node, FETCH_TIMEOUT_MS);
     node.wait(100);
