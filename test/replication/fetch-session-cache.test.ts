@@ -463,7 +463,7 @@ test.each([0, -1])('epoch %i closes the session, and a throttled response opens 
   expect([context.idleCount(), cache.sessionCount]).toEqual([0, 0]);
 });
 
-test('a late response leaves its news to the next one', () => {
+test('a late response leaves a changed partition to the next one', () => {
   const cache = newCache();
   const id = open(cache, 1);
   const contexts = [1, 2].map((epoch) => opened(begin(cache, id, epoch, [])));

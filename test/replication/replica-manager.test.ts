@@ -2,7 +2,7 @@
 
 import { SHARE_STATE_TOPIC } from '../../src/base/ids';
 import { DIRECTORY_MIGRATING, DIRECTORY_UNASSIGNED } from '../../src/metadata/image/topics';
-import { type MetadataRecord } from '../../src/metadata/records/metadata-record';
+import type { MetadataRecord } from '../../src/metadata/records/metadata-record';
 import type { Disk } from '../../src/platform/platform';
 import { maxRecordMemoryBytes } from '../../src/platform/process/memory-limit';
 import { Errors } from '../../src/protocol/errors';

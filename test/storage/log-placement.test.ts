@@ -64,7 +64,7 @@ describe('a new log', () => {
     expect(listOrders()).toEqual(['/e/orders-0']);
   });
 
-  test('fails for a shortage, in a requested directory, and in the last one', async () => {
+  test('fails if too many files are open, or if the requested or last directory is full', async () => {
     const { host, second, create } = await start();
     host.disk.openLimit = 1;
     expect(() => create('a')).toThrow(TooManyOpenFilesError);
@@ -298,6 +298,10 @@ describe('a deleted log', () => {
     logs.delete(log);
     await host.world.advance(61_000);
     expect(listOrders()).toEqual(['/d/orders-0 delete']);
+    host.disk.isSyncHeld = false;
+    host.disk.releaseSyncs();
+    await host.world.advance(61_000);
+    expect(listOrders()).toEqual([]);
   });
 
   test('takes its directory offline if it cannot be renamed, or if the disk is gone', async () => {

@@ -275,7 +275,7 @@ test.each([
   ['the leader is fenced', brokerRecord(2, 20, { fenced: true }), ['main 0@0'], []],
   ['the leader restarts', brokerRecord(2, 21), ['main 0@0'], [2, 2]],
 ])(
-  'only news of an unreachable leader ends the pause: %s',
+  'only a new registration of the unreachable leader ends the pause: %s',
   async (_, record, fetches, disconnectedIds) => {
     const follower = await Follower.start();
     await follower.fail(CLOSED);

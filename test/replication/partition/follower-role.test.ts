@@ -192,12 +192,12 @@ const POSITION = {
   highWatermark: 0,
 };
 
-test.each([{ leaderEpoch: 6 }, { fetchOffset: 6 }])('a response for %j is stale too', (other) => {
+test.each([{ leaderEpoch: 6 }, { fetchOffset: 6 }])('a response for %j is stale', (other) => {
   const { role } = setUp();
   expect(role.applyFetch({ ...POSITION, ...other }, fetched())).toEqual({ kind: 'stale' });
 });
 
-test('a response without news notifies nobody', () => {
+test('a response without changes notifies nobody', () => {
   const { apply, changes } = setUp();
   expect(apply(fetched())).toEqual({ kind: 'appended', bytes: 0, lag: 0 });
   expect(changes).toEqual([]);

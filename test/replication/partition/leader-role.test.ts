@@ -86,6 +86,7 @@ describe('a proposed ISR member that lacks the last record', () => {
     leader.partition.appendAsLeader(batch(1), true);
     // After this time, only the proposal makes the leader wait for that follower.
     await leader.world.advance(LAG_MS + 1);
+    expect(leader.proposedIsrs()).toEqual([[SELF, 2]]);
     return { ...leader, change: leader.isrChanges[0] };
   }
 

@@ -4,7 +4,7 @@ import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import type { Disk } from '../../../src/platform/platform';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { AlterPartitionItem } from '../../../src/replication/alter-partition-manager';
-import { type BrokerLiveness } from '../../../src/replication/partition/leader-state';
+import type { BrokerLiveness } from '../../../src/replication/partition/leader-state';
 import { Partition } from '../../../src/replication/partition/partition';
 import type { FollowerReadRequest, ReadRequest } from '../../../src/replication/partition/reads';
 import { partitionSettings } from '../../../src/replication/partition/settings';
@@ -40,7 +40,7 @@ function registration(more: Partial<Registration> = {}): Registration {
 export function setUp(texts: Readonly<Record<string, string>> = {}, disk: Disk = memoryDisk()) {
   const world = new TestWorld();
   const machine = world.machine('node', disk);
-  const waiting = new Purgatory(machine.clock);
+  const purgatory = new Purgatory(machine.clock);
   const context = new StorageContext(machine, { producerIdExpirationMs: 86_400_000 });
   const dir = new LogDir('/data', 'AAAAAAAAAAAAAAAAAAAAZA');
   const settings = partitionSettings(topicSettings(texts));
@@ -59,7 +59,7 @@ export function setUp(texts: Readonly<Record<string, string>> = {}, disk: Disk =
       nodeId: SELF,
       clock: machine.clock,
       logger: machine.log,
-      purgatory: waiting,
+      purgatory,
       brokers,
       replicaLagTimeMaxMs: 30_000,
       brokerEpoch: () => 10 * SELF,
@@ -96,16 +96,16 @@ export function setUp(texts: Readonly<Record<string, string>> = {}, disk: Disk =
   };
   /** What waiting requests learn from the action. */
   const changesOf = (action: () => unknown): number[] => {
-    waiting.drain();
+    purgatory.drain();
     changes.length = 0;
     action();
-    waiting.drain();
+    purgatory.drain();
     return [...changes];
   };
   return {
     fetchAs,
     changesOf,
-    purgatory: waiting,
+    purgatory,
     world,
     machine,
     partition,

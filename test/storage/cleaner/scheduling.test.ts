@@ -349,12 +349,15 @@ describe('a cleaning', () => {
     const { disk } = setup;
     const log = setup.addLog();
     appendCommitted(log, keyedBatch('b=1', 1));
+    let wasInterrupted = false;
     const syncDir = jest.spyOn(disk, 'syncDir').mockImplementation(async () => {
       if (!temporaryFiles(disk).some((name) => name.endsWith(suffix))) return;
       syncDir.mockRestore();
+      wasInterrupted = true;
       action({ ...setup, log });
     });
     await setup.clean();
+    expect(wasInterrupted).toBe(true);
     return { ...setup, log };
   }
 

@@ -85,7 +85,7 @@ describe('a log directory', () => {
     await expect(work.catch(ignoreStorageError)).rejects.toThrow('bug');
   });
 
-  test('is offline from the start if it is invalid or missing, but not for a shortage', () => {
+  test('is offline from the start if it is invalid or missing, but not after EMFILE', () => {
     const { dir, disk, context } = lockDir({ 'meta.properties': 'version=0' });
     expect([dir.isOffline, dir.directoryId]).toEqual([true, UNKNOWN_DIRECTORY_ID]);
     expect(LockedDir.lock(context, '/missing').dir.failure?.message).toContain('ENOENT');
@@ -309,7 +309,7 @@ describe('checkpoints', () => {
 });
 
 describe('syncs', () => {
-  test('fail only when all have ended, with a disk error rather than a shortage', async () => {
+  test('fail only when all have ended, with EIO rather than EMFILE', async () => {
     const last = deferred();
     const all = awaitSyncs([Promise.resolve(), Promise.reject(EMFILE), last.promise]);
     expect(await isPending(all)).toBe(true);

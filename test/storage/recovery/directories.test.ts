@@ -255,13 +255,16 @@ describe('after a clean shutdown', () => {
     [[], '2.snapshot 4.snapshot 6.snapshot'],
     [[6], '2.snapshot 4.snapshot'],
     [[2, 4, 6], ''],
-  ])('the log replaces the corrupt snapshots %j', async (offsets, remaining) => {
-    const { disk, open, names } = await closedLog();
-    for (const offset of offsets) writeFile(disk, pathOf(`${offset}.snapshot`), EMPTY);
-    const log = open({ isClean: true, highWatermark: 6 });
-    expect([producerIdsOf(log), log.lastStableOffset]).toEqual([[0, 2, 4], 6]);
-    expect(names(/snapshot/)).toBe(remaining);
-  });
+  ])(
+    'the log deletes the corrupt snapshots %j, and keeps its producers',
+    async (offsets, remaining) => {
+      const { disk, open, names } = await closedLog();
+      for (const offset of offsets) writeFile(disk, pathOf(`${offset}.snapshot`), EMPTY);
+      const log = open({ isClean: true, highWatermark: 6 });
+      expect([producerIdsOf(log), log.lastStableOffset]).toEqual([[0, 2, 4], 6]);
+      expect(names(/snapshot/)).toBe(remaining);
+    },
+  );
 
   test.each([
     ['batch', GARBAGE],
@@ -406,7 +409,7 @@ test('after a truncation within a batch, a shutdown writes its snapshot at the e
   const log = open();
   log.truncateTo(2);
   await fixture.done(log.close());
-  expect(names(/snapshot/)).toBe('2.snapshot');
+  expect([log.endOffset, names(/snapshot/)]).toEqual([2, '2.snapshot']);
 });
 
 test('a shutdown after a truncation writes no snapshot above the end offset', async () => {

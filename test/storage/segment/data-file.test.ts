@@ -124,7 +124,7 @@ test('segment files take at most half of the descriptors of the process', () => 
   expect(disk.openHandles).toBe(2);
 });
 
-test('a closed file stays open until its last slice is released, even in a shortage', () => {
+test('a closed file stays open until its last slice is released, even after closeAll', () => {
   const disk = new FaultyDisk();
   const openFiles = new OpenFiles(disk, 10);
   const file = written('/a', openFiles);
@@ -223,7 +223,7 @@ describe('while another thread writes', () => {
     expect([append('de'), readText()]).toEqual([undefined, '/abcde']);
   });
 
-  test('a file with slices that a shortage could not close can be closed afterwards', async () => {
+  test('a file with slices that closeAll had to skip can be closed afterwards', async () => {
     const { disk, openFiles, file, finishWrite } = await startWriting();
     file.slice(0, 2, new ReadBuffer());
     openFiles.closeAll();

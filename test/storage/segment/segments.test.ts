@@ -130,11 +130,11 @@ describe('the segments of a log', () => {
     ['the directory goes offline', { hasFailed: true }, true],
     ['a sync fails', { isSyncFailing: true }, true],
     ['a sync of a closed log fails', { isClosed: true, isSyncFailing: true }, false],
-    ['a closed log cannot open files', { isClosed: true, hasShortage: true }, false],
+    ['a closed log cannot open files', { isClosed: true, lacksDescriptors: true }, false],
   ])('are not deleted further after %s', async (_, events, isOffline) => {
     const { disk, fixture, segments, listFiles } = await createSegments();
     disk.isSyncFailing = 'isSyncFailing' in events;
-    if ('hasShortage' in events) disk.openLimit = 0;
+    if ('lacksDescriptors' in events) disk.openLimit = 0;
     segments.deleteOldest(3, SETTINGS);
     if ('isClosed' in events) segments.close();
     if ('hasFailed' in events) fixture.dir.fail('a test', new Error('broken'));
