@@ -64,7 +64,7 @@ describe('a new log', () => {
     expect(listOrders()).toEqual(['/e/orders-0']);
   });
 
-  test('fails if too many files are open, or if the requested or last directory is full', async () => {
+  test('fails after EMFILE, or if the requested or last directory is full', async () => {
     const { host, second, create } = await start();
     host.disk.openLimit = 1;
     expect(() => create('a')).toThrow(TooManyOpenFilesError);
