@@ -332,7 +332,7 @@ test.each([
 });
 
 describe.each(['uniform', 'range'])('%s', (assignor) => {
-  test('fails if its bookkeeping has one partition in the place of another', () => {
+  test('fails if a partition is listed as both owned and vacated', () => {
     const members = [parseSubscriber('0/0:0', 0), parseSubscriber('1', 1)];
     const input = { assignor, topics: topicsOf([2]), members, vacated: listOf(['t0:0']) };
     expect(() => computeWithin(input, Infinity)).toThrow('each partition of a subscribed topic');

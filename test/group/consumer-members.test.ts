@@ -123,7 +123,7 @@ describe('a heartbeat', () => {
     [{ subscribedTopicRegex: 'x' }, 'member_changed'],
     [{ serverAssignor: 'uniform' }, 'member_joined'],
     [{ rebalanceTimeoutMs: 1 }, 'member_joined'],
-  ])('stores %j for good, and the last rebalance is for %s', (change, kind) => {
+  ])('need not repeat %j, and the last rebalance is for %s', (change, kind) => {
     start({}, STATIC);
     heartbeat('A', change);
     expect(coordinator.lastRebalance?.kind).toBe(kind);

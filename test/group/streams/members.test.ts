@@ -116,7 +116,9 @@ describe('the tasks that a member lists', () => {
 
   test('are not corrected in strict mode', () => {
     start(STRICT);
-    expect(heartbeat('A', tasks([])).activeTasks).toBeUndefined();
+    const response = heartbeat('A', tasks([]));
+    expect(response.errorCode).toBe(Errors.NONE);
+    expect(response.activeTasks).toBeUndefined();
   });
 
   test.each([

@@ -205,6 +205,17 @@ describe('options', () => {
     },
   );
 
+  test("the groups of a call replace the broker's, in assertions and in waitForIdle()", async () => {
+    const broker = await start({ groups: ['mailer'], ignoreGroups: ['bill*'] });
+    await broker.join('billing', 'orders');
+    await broker.join('mailer', 'invoices');
+    await broker.write('orders');
+    expect(await broker.assertNoEmail()).toBe('passed');
+    await broker.expectIdle();
+    expect(await broker.assertNoEmail(BILLING)).toContain(UNCOMMITTED);
+    await broker.expectBusy(UNCOMMITTED, BILLING);
+  });
+
   test('an empty list waits for no group and no transaction', async () => {
     const broker = await start({ groups: [], resetQuietPeriod: 1 });
     await broker.join('billing', 'orders');
@@ -273,6 +284,20 @@ describe('the error of a timeout', () => {
     expect(message).toContain('docs/guides/clients.md');
     // No setting is right for all clients.
     expect(message).not.toMatch(/\w\.\w+=/);
+  });
+
+  test('suggests the idle groups that are connected, and the assertion passes with them', async () => {
+    const broker = await start();
+    await broker.join('billing', 'orders');
+    await broker.join('probe', 'invoices');
+    await (await broker.join('closed', 'emails')).leave();
+    await broker.write('invoices');
+    expect(await broker.assertNoEmail()).toContain("\n  groups: ['billing']\n");
+    expect(await broker.assertNoEmail(BILLING)).toBe('passed');
+    await broker.write('orders');
+    await broker.openTransaction('orders');
+    expect(await broker.assertNoEmail()).toContain('for this call:\n  groups: []\n');
+    expect(await broker.assertNoEmail({ groups: [] })).toBe('passed');
   });
 
   test('has a diagnosis of the first three busy groups, or else of the named ones', async () => {
@@ -358,6 +383,8 @@ describe('the warning about a slow commit', () => {
 
 describe('reset()', () => {
   const GAVE_UP = expect.stringMatching(/a reset gave up waiting.*waitForIdle.*resetQuietPeriod/);
+  /** Timers round this up, so the action comes 20 ms after a measured reset has started. */
+  const ACTION_DELAY_MS = 21;
 
   /** Returns how long a reset takes in simulated time. */
   async function measureResetMs(broker: SimulatedBroker, options = {}): Promise<number> {
@@ -381,7 +408,7 @@ describe('reset()', () => {
       const billing = await broker.join('billing', 'orders');
       await Promise.all([broker.write('orders'), broker.write('orders')]);
       const reset = measureResetMs(broker);
-      await broker.clock.sleep(21);
+      await broker.clock.sleep(ACTION_DELAY_MS);
       await act(broker, billing);
       expect(await reset).toBe(durationMs);
       expect(broker.warnings).toEqual([GAVE_UP]);
@@ -393,7 +420,7 @@ describe('reset()', () => {
     const billing = await broker.join('billing', 'orders');
     await broker.write('orders');
     const reset = measureResetMs(broker);
-    await broker.clock.sleep(21);
+    await broker.clock.sleep(ACTION_DELAY_MS);
     await billing.commit('orders', 1);
     expect(await reset).toBe(30);
     expect(broker.warnings).toEqual([]);
@@ -465,7 +492,7 @@ describe('reset()', () => {
     expect(broker.warnings).toEqual([GAVE_UP]);
   });
 
-  test('a reset waits only for named groups that are connected, and clears all', async () => {
+  test('waits only for named groups that are connected, and clears all', async () => {
     const broker = await start({
       groups: ['absent', 'stopped', 'early', 'billing'],
       resetQuietPeriod: 100,

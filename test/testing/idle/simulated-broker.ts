@@ -80,6 +80,7 @@ function captureWarnings(): string[] {
   return warnings;
 }
 
+/** Simulated time does not wait for real I/O, so tests in this world must not use any. */
 function runWorld(): TestWorld {
   const world = new TestWorld();
   let isTestOver = false;
