@@ -54,7 +54,9 @@ public final class Patches {
 
     CtClass selector = edit(KAFKA + "common.network.Selector");
     selector.addField(CtField.make("int testNumber = harness.Ports.testNumber();", selector));
-    selector.getDeclaredMethod("connect").insertBefore("harness.Ports.checkClient(testNumber);");
+    CtMethod connect = selector.getDeclaredMethod("connect");
+    connect.insertBefore("harness.Ports.checkClient(testNumber);");
+    connect.insertBefore("harness.Ports.checkLocal($2);");
   }
 
   private static void saveTime() throws Exception {

@@ -1,7 +1,10 @@
 package harness;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.NoRouteToHostException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import scala.collection.immutable.Seq;
@@ -41,6 +44,17 @@ public final class Ports {
   public static void checkClient(int testNumberOfClient) throws IOException {
     if (testNumberOfClient != testNumber()) {
       throw new IOException("The test that created this client has ended.");
+    }
+  }
+
+  /** A test expects that nobody answers at a private address, but in some networks a host does. */
+  public static void checkLocal(InetSocketAddress target) throws IOException {
+    // The client reports an unresolved name itself.
+    if (target.isUnresolved()) return;
+    InetAddress address = target.getAddress();
+    if (address.isLoopbackAddress() || address.isAnyLocalAddress()) return;
+    if (NetworkInterface.getByInetAddress(address) == null) {
+      throw new NoRouteToHostException("Tests must not connect to another machine: " + target);
     }
   }
 }
