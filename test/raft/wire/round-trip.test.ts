@@ -114,7 +114,7 @@ describe('a request', () => {
     requests.fetch({ lastFetchedEpoch: 3, highWatermark: 6, maxWaitMs: 500 }),
     requests.fetchSnapshot({ position: 9 }),
     requests.addVoter({ ackWhenCommitted: false }),
-  ])('$kind arrives unchanged, and so does its error (%#)', async (sent) => {
+  ])('$kind arrives unchanged, and so does its error ($#)', async (sent) => {
     const { request, response } = await exchange(sent, FAILED);
     expect([request, response.error]).toEqual([sent, FAILED.error]);
   });
