@@ -136,6 +136,12 @@ describe('uniform', () => {
     expect(assign(topics, [member(0, topics, { target })]).map(owned)).toEqual([['t0:0', 't0:1']]);
   });
 
+  test('assigns the topics with the fewest subscribers first', () => {
+    const subscriptions = [['t0', 't2'], ['t0', 't1'], ['t1']];
+    const members = subscriptions.map((names, id) => member(id, [], { topics: new Set(names) }));
+    expect(assign(topicsOf([1, 1, 1]), members).map(owned)).toEqual([['t2:0'], ['t0:0'], ['t1:0']]);
+  });
+
   test('leaves no partition that a subscriber with two fewer could take', () => {
     fc.assert(
       fc.property(counts, wishes, (sizes, wanted) => {

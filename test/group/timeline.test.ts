@@ -166,6 +166,14 @@ describe('a consumer group', () => {
     expect(last).toMatchObject({ isInterrupted: false, result: { epoch: 4, members: 2 } });
   });
 
+  test('records the wait for a revocation that ends as it becomes a classic group', async () => {
+    const story = new ConsumerStory();
+    await play(story, 'topic u 1', 'A enters instance=a topics=t,u', 'A pings topics=t', 'time 2s');
+    const { last } = await play(story, 'B joins instance=a');
+    expect(story.machine.soft.classicGroup('g')?.state).toBe('Stable');
+    expect(last.waitedFor).toMatchObject({ clientId: 'A', step: 'revoke', ms: 2000 });
+  });
+
   test('reports new partitions without a member', async () => {
     const { last } = await play(new ConsumerStory(), 'A enters', 'topic t 6', 'A pings');
     expect(last).toMatchObject({ kind: 'topics_changed', causedBy: null, result: { epoch: 3 } });

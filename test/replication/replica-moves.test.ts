@@ -345,6 +345,18 @@ test.each([
   expect([await move(path), future()]).toEqual([Errors[error], undefined]);
 });
 
+test('a move that an old metadata.version prevents logs a warning with the fix', async () => {
+  const { broker, move } = await setUp();
+  await downgrade(broker);
+  await move('/b');
+  expect(broker.machine.lines.filter(({ level }) => level === 'warn')).toMatchObject([
+    {
+      event: 'cannot move a replica to another log directory',
+      fields: { partition: 0, fix: 'upgrade metadata.version to 3.7-IV2 or later' },
+    },
+  ]);
+});
+
 test('a replica that is not on this broker cannot move', async () => {
   const { broker } = await setUp();
   const { replicas } = broker;
