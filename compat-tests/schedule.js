@@ -67,7 +67,7 @@ const ROWS = [
   ['kafka-log-dirs-and-back', 'all', 'computes', 67, 37],
   ['share-state', 'all', 'computes', 33, 19],
 
-  ['apache-kafka', 'all', 'alone', 240, 420],
+  ['apache-kafka', 'all', 'alone', 276, 437],
   ['moving-clusters', 'all', 'alone', 116, 171],
 
   ['kafkajs', 'all', 'timed', 232, 162],
