@@ -33,8 +33,10 @@ module.exports = {
   testTimeout: 300_000,
   // More than there are cores, because some tests wait for processes, timers and clients.
   maxWorkers: Math.ceil(availableParallelism() * 1.5),
-  // For `npm run test:coverage`.
-  collectCoverageFrom: ['src/**/*.ts'],
+  // For `npm run test:coverage`. Instrumenting all of src/ makes the run several times as long.
+  collectCoverageFrom: [
+    'src/{storage,replication,raft,controller,group,transaction,testing/idle}/**/*.ts',
+  ],
   coverageReporters: ['text-summary', 'html'],
   reporters: ['default', '<rootDir>/test/support/reporter.js'],
 };
