@@ -33,7 +33,7 @@ module.exports = {
   testTimeout: 300_000,
   // More than there are cores, because some tests wait for processes, timers and clients.
   maxWorkers: Math.ceil(availableParallelism() * 1.5),
-  // For `npm run test:coverage`. Instrumenting all of src/ makes the run several times as long.
+  // For `npm run test:coverage`. With all of src/, each worker needs 2 GB of memory.
   collectCoverageFrom: [
     'src/{storage,replication,raft,controller,group,transaction,testing/idle}/**/*.ts',
   ],
