@@ -31,11 +31,22 @@ export function keyedBatchOf(number: number, timestamp: number): Buffer {
 }
 
 export function produceFrame(topic: string, index: number, acks: number, batch: Buffer): string {
+  return multiPartitionProduceFrame(topic, [index], acks, batch);
+}
+
+/** Returns a request that writes the batch to each of the partitions. */
+export function multiPartitionProduceFrame(
+  topic: string,
+  partitions: readonly number[],
+  acks: number,
+  batch: Buffer,
+): string {
+  const partitionData = partitions.map((index) => ({ index, records: batch }));
   return frame(Produce, PRODUCE_VERSION, {
     transactionalId: null,
     acks,
     timeoutMs: 30_000,
-    topicData: [{ name: topic, partitionData: [{ index, records: batch }] }],
+    topicData: [{ name: topic, partitionData }],
   });
 }
 

@@ -9,6 +9,7 @@ import { kafkaJars } from '../compat-tests/support/apache-kafka';
 import { commandLine } from '../compat-tests/support/command-line';
 import { OperatorError } from '../src/base/operator-error';
 import { measureFirstStarts, measureFloor } from './against-floor';
+import { measureBatchSizes } from './batch-sizes';
 import { KAFKA_CLUSTER, OTTLA_CLUSTER } from './clusters';
 import { measureCurves } from './curves/measure';
 import { measureEmbedded } from './embedded';
@@ -21,10 +22,11 @@ import { kafkajsRows } from './kafkajs-rows';
 import { LoadProcess } from './load';
 import { parseOptions, type RowsCommand, USAGE } from './options';
 import { measurePackageStarts } from './package-starts';
+import { producerRows } from './producer-rows';
 import { measureRegistry } from './registry';
 import { replayRow } from './replay-row';
 import { printGoals, printLine, Result } from './report';
-import { measureRound } from './resource-usage';
+import { measureRound, peakMebibytes, resetPeakMemory } from './resource-usage';
 import { type Row, replicatedRows, rows, tlsRows } from './rows';
 import { measureScrape, SCRAPE_ROW } from './scrape';
 import { measureFirstRecord, shareRows } from './share-rows';
@@ -60,6 +62,8 @@ async function main(): Promise<void> {
       return measureInstructions(command);
     case 'curves':
       return measureCurves(command);
+    case 'batch-sizes':
+      return measureBatchSizes(command);
     case 'embedded':
       return measureEmbedded(command);
     case 'soak':
@@ -102,7 +106,13 @@ async function measureRows(command: RowsCommand): Promise<void> {
   const second = new LoadProcess();
   try {
     // These rows share one process of each broker, so that they also share its warm-up.
-    const alone = [...rows(second), ...kafkajsRows(second), replayRow(second), ...tlsRows()];
+    const alone = [
+      ...rows(second),
+      ...kafkajsRows(second),
+      replayRow(second),
+      ...tlsRows(),
+      ...producerRows(),
+    ];
     const [replicated, groups, shared] = [replicatedRows(), groupRows(), shareRows()];
     // Only ottla gets the hostile requests, so they are not part of a comparison.
     const hostile = comparesWithKafka ? [] : hostileRows();
@@ -146,12 +156,14 @@ async function measureAll(
   try {
     for (const kind of kinds) targets.push(await (await kind.prepare())());
     for (const row of wanted) {
-      const reason = row.missing?.();
+      const reason = await row.missing?.();
       if (reason !== undefined) {
         printLine(`${row.name}\n  skipped: ${reason}`);
         continue;
       }
       for (const target of targets) await row.prepare?.(target, load);
+      const memoryTargets = row.memoryGoalMebibytes === undefined ? [] : targets;
+      for (const { pids } of memoryTargets) pids.forEach(resetPeakMemory);
       const maxSeconds = maxWarmUpSeconds * (results.length === 0 ? FIRST_WARM_UP_FACTOR : 1);
       const limits = { periodSeconds: WARM_UP_PERIOD_SECONDS, maxSeconds };
       const warmUps: string[] = [];
@@ -165,6 +177,9 @@ async function measureAll(
       const result = new Result(row, row.noWarmUp ?? warmUps.join(', '));
       for (let round = 0; round < repetitions; round++) {
         for (const target of targets) result.record(target.name, await row.run(target, load));
+      }
+      for (const { name, pids } of memoryTargets) {
+        result.recordPeakMemory(name, Math.max(...pids.map(peakMebibytes)));
       }
       result.print();
       results.push(result);

@@ -12,6 +12,7 @@ npm run bench -- --hostile [--whole-fuzzer] [--only TEXT …]
 npm run bench -- --failover [--fault kill|stop|freeze] [--times 30] [--profile FILE] [--client wire|kafkajs]
                  [--against kafka] [--kafka-times 10] [--max-warm-up 30]
 npm run bench -- --curves [--repetitions 3] [--only NAME] [--max-warm-up 300]
+npm run bench -- --batch-sizes [--repetitions 5] [--only none|lz4|snappy|zstd|gzip …]
 npm run bench -- --groups [--against kafka] [--repetitions 5] [--only TEXT …] [--max-warm-up 300]
 npm run bench -- --embedded [--repetitions 20]
 npm run bench -- --soak [--only TEXT …]
@@ -32,6 +33,7 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
   --hostile      what hostile and very large requests cost a healthy client, and the broker's memory
   --whole-fuzzer adds a row for each of the fuzzer's requests, not only of the costliest
   --curves       measures how ottla and Kafka scale, and draws charts
+  --batch-sizes  whether ottla's throughput drops from one batch size to the next
   --embedded     how long one embedded node and three take to start and to stop
   --soak         whether the CPU time of a repeated cycle or the heap grows with a broker's age
   --registry     what the schema registry adds to a start, and how fast it is with 10,000 schemas
@@ -126,6 +128,12 @@ export interface CurvesCommand {
   readonly maxWarmUpSeconds: number;
 }
 
+export interface BatchSizesCommand {
+  readonly measures: 'batch-sizes';
+  readonly repetitions: number;
+  readonly select: Selection;
+}
+
 export interface StartsCommand {
   readonly measures: 'starts' | 'spring';
   readonly repetitions: number;
@@ -146,6 +154,7 @@ export interface StorageCommand {
 const STORAGE_PARTS = ['partitions', 'large', 'durable'] as const;
 
 type Command =
+  | BatchSizesCommand
   | CurvesCommand
   | StorageCommand
   | EmbeddedCommand
@@ -165,6 +174,7 @@ export function parseOptions(args: readonly string[]): Command | undefined {
   if (args.includes('--instructions')) return instructionsCommand(args);
   if (args.includes('--soak')) return soakCommand(args);
   if (args.includes('--curves')) return curvesCommand(args);
+  if (args.includes('--batch-sizes')) return batchSizesCommand(args);
   if (args.includes('--starts') || args.includes('--spring')) return startsCommand(args);
   if (args.includes('--embedded') || args.includes('--registry')) return embeddedCommand(args);
   return args.includes('--failover') ? failoverCommand(args) : rowsCommand(args);
@@ -194,6 +204,22 @@ function curvesCommand(args: readonly string[]): CurvesCommand {
     repetitions: countOf('repetitions', values.repetitions),
     select: selectionOf(values.only),
     maxWarmUpSeconds: numberOf('max-warm-up', values['max-warm-up']),
+  };
+}
+
+function batchSizesCommand(args: readonly string[]): BatchSizesCommand {
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      'batch-sizes': { type: 'boolean' },
+      repetitions: { type: 'string', default: '5' },
+      only: ONLY,
+    },
+  });
+  return {
+    measures: 'batch-sizes',
+    repetitions: countOf('repetitions', values.repetitions),
+    select: selectionOf(values.only),
   };
 }
 

@@ -2,6 +2,8 @@
 import { median } from './median';
 import type { Figure, Row } from './rows';
 
+const PEAK_MEMORY = 'peak memory';
+
 /** The values of one figure for each target, one per repetition. */
 interface Series {
   readonly figure: Figure;
@@ -13,7 +15,7 @@ export class Result {
   readonly #series = new Map<string, Series>();
 
   constructor(
-    readonly row: Pick<Row, 'name' | 'goals'>,
+    readonly row: Pick<Row, 'name' | 'goals' | 'memoryGoalMebibytes'>,
     readonly warmUps: string,
   ) {}
 
@@ -23,6 +25,10 @@ export class Result {
       this.#series.set(figure.name, { figure, values });
       values.set(target, [...(values.get(target) ?? []), figure.value]);
     }
+  }
+
+  recordPeakMemory(target: string, mebibytes: number): void {
+    this.record(target, [{ name: PEAK_MEMORY, unit: 'MiB', value: mebibytes }]);
   }
 
   print(): void {
@@ -41,9 +47,22 @@ export class Result {
 
   /** The cells of `GOAL_COLUMNS` for each goal. */
   goalCells(): string[][] {
+    return [...this.#ratioGoalCells(), ...this.#memoryGoalCells()];
+  }
+
+  /** This goal is a limit for ottla alone, so it has no ratio. */
+  #memoryGoalCells(): string[][] {
+    const { name, memoryGoalMebibytes: goal } = this.row;
+    if (goal === undefined) return [];
+    const peaks = [...this.#findSeries(PEAK_MEMORY).values.values()].flat();
+    const result = formatResult((peaks[0] ?? Number.NaN) <= goal);
+    const figure = `${PEAK_MEMORY}, MiB`;
+    return [[name, figure, ...peaks.map(short), '', '', `at most ${goal} MiB`, result, '']];
+  }
+
+  #ratioGoalCells(): string[][] {
     return Object.entries(this.row.goals ?? {}).map(([name, goal]) => {
-      const series = this.#series.get(name);
-      if (series === undefined) throw new Error(`"${this.row.name}" has no figure "${name}"`);
+      const series = this.#findSeries(name);
       const { unit, isBetterWhen } = series.figure;
       const { ratio, range } = compare(series);
       const isMet = isBetterWhen === 'more' ? ratio >= goal : ratio <= goal;
@@ -51,11 +70,19 @@ export class Result {
         ...[this.row.name, `${name}, ${unit}`],
         ...[...series.values.values()].map((all) => short(median(all))),
         ...[ratio.toFixed(2), range, `at ${isBetterWhen === 'more' ? 'least' : 'most'} ${goal}`],
-        ...[isMet ? 'met' : '**missed**', this.warmUps],
+        ...[formatResult(isMet), this.warmUps],
       ];
     });
   }
+
+  #findSeries(name: string): Series {
+    const series = this.#series.get(name);
+    if (series === undefined) throw new Error(`"${this.row.name}" has no figure "${name}"`);
+    return series;
+  }
 }
+
+const formatResult = (isMet: boolean): string => (isMet ? 'met' : '**missed**');
 
 const GOAL_COLUMNS = 'row,figure,ottla,Kafka,ratio,range of ratios,goal,result,warm-up'.split(',');
 

@@ -36,8 +36,10 @@ export interface Row {
   readonly noWarmUp?: string;
   /** The ratio of ottla to Kafka that each of these figures should reach. */
   readonly goals?: Readonly<Record<string, number>>;
+  /** If set, the row reports the peak resident memory. That of ottla should not exceed this. */
+  readonly memoryGoalMebibytes?: number;
   /** Returns why the row cannot be measured here, or undefined. */
-  missing?(): string | undefined;
+  missing?(): string | undefined | Promise<string | undefined>;
 }
 
 /** The first requests for a new topic open files, and wait for followers. They are not measured. */
@@ -56,7 +58,7 @@ const FETCHED_BYTES = 256 * MIB;
  * A produce row ends early when it has written this share of the dirty pages that Linux allows
  * before writeback. Otherwise it would measure the disk. Its lead-in writes a tenth of that.
  */
-const WRITE_BACK_SHARE = 0.8;
+export const WRITE_BACK_SHARE = 0.8;
 const PRODUCE_GOAL = 1.1;
 
 const partitions = upTo(PARTITIONS);
@@ -74,15 +76,16 @@ type Load = Omit<Job, 'port' | 'seconds'> | Omit<TransactionJob, 'port' | 'secon
 interface Measured {
   readonly report: JobReport;
   readonly cpuSeconds: number;
+  readonly leadInRequests: number;
 }
 
-async function measure(target: Target, load: LoadProcess, job: Load): Promise<Measured> {
+export async function measure(target: Target, load: LoadProcess, job: Load): Promise<Measured> {
   const seconds = target.pids.length === 1 ? LEAD_IN_SECONDS : CLUSTER_LEAD_IN_SECONDS;
   const fewer = 'requests' in job ? { requests: Math.ceil((job.requests ?? 0) / 10) } : {};
-  await load.run({ ...job, ...fewer, port: target.port, ...target.tls, seconds });
+  const leadIn = await load.run({ ...job, ...fewer, port: target.port, ...target.tls, seconds });
   const before = cpuSeconds(target.pids);
   const report = await load.run({ ...job, port: target.port, ...target.tls, seconds: SECONDS });
-  return { report, cpuSeconds: cpuSeconds(target.pids) - before };
+  return { report, cpuSeconds: cpuSeconds(target.pids) - before, leadInRequests: leadIn.requests };
 }
 
 /** Near 100 %, the figures show the limit of the load process and not that of the broker. */
@@ -92,7 +95,7 @@ export const loadFigure = ({ cpuSeconds: cpu, seconds }: JobReport): Figure => (
   value: (100 * cpu) / seconds,
 });
 
-function throughput(bytes: number, { report, cpuSeconds: cpu }: Measured): Figure[] {
+export function throughput(bytes: number, { report, cpuSeconds: cpu }: Measured): Figure[] {
   const megabytes = bytes / 1e6;
   return [
     { name: 'throughput', unit: 'MB/s', value: megabytes / report.seconds, isBetterWhen: 'more' },

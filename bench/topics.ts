@@ -22,9 +22,11 @@ let created = 0;
 export async function withTopic<T>(
   target: Target,
   body: (topic: string) => Promise<T>,
+  partitionCount = PARTITIONS,
+  configEntries: IResourceConfigEntry[] = [],
 ): Promise<T> {
   const topic = `bench-${created++}`;
-  await createTopic(target, topic, PARTITIONS);
+  await createTopic(target, topic, partitionCount, configEntries);
   const result = await body(topic);
   await target.admin.deleteTopics({ topics: [topic] });
   const deadline = performance.now() + DELETION_MS;
@@ -139,7 +141,7 @@ export class Backlog {
   }
 }
 
-const partitionDirs = ({ logDirs }: Target, topic: string): string[] =>
+export const partitionDirs = ({ logDirs }: Target, topic: string): string[] =>
   logDirs.flatMap((dir) =>
     readdirSync(dir)
       .filter((name) => name.startsWith(`${topic}-`))

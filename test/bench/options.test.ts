@@ -14,6 +14,7 @@ describe.each([
   '--groups',
   '--hostile',
   '--curves',
+  '--batch-sizes',
   '--soak',
   '--instructions',
 ])('the benchmark %s', (mode) => {
