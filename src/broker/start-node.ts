@@ -1,7 +1,6 @@
 /** Starts a node from its properties. `ottla start`, embedded brokers and tests all use this. */
 
 import type { Logger, Platform } from '../platform/platform';
-import { prepareZstd } from '../protocol/records/compression/zstd';
 import type { RequestInterceptor } from '../server/dispatch';
 import { closestSetting } from '../settings/closest-setting';
 import { readListeners } from '../settings/listeners';
@@ -37,9 +36,6 @@ export async function startNode(options: StartNodeOptions): Promise<KafkaNode> {
   const listeners = readListeners(settings, localHost);
   checkSettings(settings);
   warnOfIgnoredSettings(settings, log);
-  if (!(await prepareZstd())) {
-    log.warn('zstd is not available: requests that need it will be rejected');
-  }
   return KafkaNode.start({
     platform,
     settings,

@@ -408,6 +408,11 @@ export interface OffloadTask<Input, Output> {
   readonly isSlow?: boolean;
   /** With a `Requester`: whether the task should skip the process for small tasks. */
   isLarge?(input: Input): boolean;
+  /**
+   * The buffers of the input that move to a thread without a copy, and back if the output refers
+   * to them. The caller must own them, and loses access to them.
+   */
+  transferList?(input: Input): readonly ArrayBuffer[];
   readonly work: (input: Input) => Output;
 }
 

@@ -9,7 +9,6 @@ import type { OffloadTask } from '../platform/platform';
 import { serveOffload } from '../platform/workers/offload-worker';
 import { matchTask } from '../protocol/patterns';
 import { collectIfDue } from '../protocol/records/compression/garbage';
-import { prepareBoundedZstd } from '../protocol/records/compression/zstd';
 import { downConvertTask } from '../protocol/records/message-set';
 import { validateAppendTask } from '../protocol/records/validate';
 import type * as DeadLetters from '../share/dead-letters';
@@ -48,7 +47,4 @@ function loadRareTasks(name: string): OffloadTask<never, unknown>[] {
   return [assignSharesTask, assignTasksTask, buildDeadLetterBatchTask];
 }
 
-// Tasks wait until the worker has loaded zstd.
-void prepareBoundedZstd().then(() =>
-  serveOffload(COMMON_TASKS, { rareTasks: loadRareTasks, cleanUp: () => collectIfDue('major') }),
-);
+serveOffload(COMMON_TASKS, { rareTasks: loadRareTasks, cleanUp: () => collectIfDue('major') });

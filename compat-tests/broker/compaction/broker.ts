@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Channel, channelBuffers } from '../../../src/client/channel';
 import { nodePlatform } from '../../../src/platform/node';
-import { prepareZstd } from '../../../src/protocol/records/compression/zstd';
 import { formatKafka, kafkaProperties, startKafka, waitForPort } from '../../support/apache-kafka';
 import { freePort } from '../../support/free-port';
 import { startOttla } from '../../support/ottla';
@@ -34,7 +33,6 @@ export class Broker {
   static async start(kind: BrokerKind, dir: string): Promise<Broker> {
     const port = await freePort();
     const server = await (kind === 'kafka' ? runKafka : runOttla)(dir, port);
-    await prepareZstd();
     const channel = await Channel.connect(
       { ...nodePlatform(), buffers: channelBuffers() },
       {

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { CompressionCodecs, CompressionTypes, Kafka, logLevel, Partitioners } from 'kafkajs';
 import { errorMessage } from '../../../src/base/system-error';
 import { compress } from '../../../src/protocol/records/compression/compression';
-import { prepareZstd } from '../../../src/protocol/records/compression/zstd';
 import { type OttlaProcess, startOttla, temporaryDir } from '../../support/ottla';
 import { runOrThrow } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
@@ -53,7 +52,6 @@ async function useClient(client: string, { bootstrapServers, server }: OttlaProc
 
 /** Writes a record batch with headers. Returns the values. */
 async function produce(address: string, type: 'gzip' | 'snappy' | 'zstd'): Promise<string[]> {
-  await prepareZstd();
   const { GZIP, Snappy, ZSTD } = CompressionTypes;
   const compression = ({ gzip: GZIP, snappy: Snappy, zstd: ZSTD } as const)[type];
   // kafkajs itself only has gzip.

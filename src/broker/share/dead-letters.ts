@@ -226,12 +226,13 @@ export class DeadLetterWriter implements DeadLetters {
     const partition = replicas.get(name, index);
     if (partition?.topicId !== topicId) return Errors.NOT_LEADER_OR_FOLLOWER;
     // This also compresses the batch and sets its time, if the topic's settings say so.
-    const input = { records, settings: partition.settings.validation, nowMs: clock.wallMs() };
-    const inline = validateAppend(records, input.settings, input.nowMs);
-    const validated =
-      inline.outcome === 'offload'
-        ? receiveOffloaded(await platform.offload.run(validateAppendTask, input))
-        : inline;
+    const { validation } = partition.settings;
+    const nowMs = clock.wallMs();
+    let validated = validateAppend(records, validation, nowMs);
+    if (validated.outcome === 'offload') {
+      const input = { records: new Uint8Array(records), settings: validation, nowMs };
+      validated = receiveOffloaded(await platform.offload.run(validateAppendTask, input));
+    }
     if (validated.outcome === 'rejected') return validated.errorCode;
     const appended = partition.appendAsLeader(validated.batch, true);
     if (appended.kind === 'rejected') return appended.errorCode;

@@ -1,7 +1,6 @@
 /** `ottla console`: serves the web console for any Kafka cluster, until a signal stops it. */
 import { workerFile } from '../../broker/worker-file';
 import { nodePlatform } from '../../platform/node';
-import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { HTTP_PORT, REGISTRY_URL } from '../../settings/http-port';
 import type { Properties } from '../../settings/settings';
 import type * as StandaloneConsole from '../../tools/endpoints/standalone-console';
@@ -41,7 +40,6 @@ export const CONSOLE: AdminCommand<ConsoleArgs> = {
     // This request only tests the connection, because a wrong address or password is easier to
     // understand here than in the browser.
     await client.fetchMetadata([]);
-    await prepareZstd();
 
     const clientSettings = readCommandConfig(args);
     const bootstrapServers = chooseBootstrapServers(args, clientSettings);

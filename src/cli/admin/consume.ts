@@ -1,6 +1,5 @@
 /** `ottla consume`: prints the messages of a topic, one per line. */
 
-import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { NO_BYTES } from '../../protocol/schema';
 import { toPartitionName } from '../../tools/admin/cluster-client';
 import { consume } from '../../tools/admin/consumer';
@@ -82,7 +81,6 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
     const print = (messages: readonly ConsumedMessage[]) =>
       write(Buffer.concat(messages.flatMap((message) => [formatLine(message), NEWLINE])));
 
-    await prepareZstd();
     if (args.table) await write(`${formatColumns(Object.keys(COLUMN_WIDTHS))}\n`);
     if (shareGroup !== undefined) {
       return loadShareGroups().consumeShareGroup(context, {

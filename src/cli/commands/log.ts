@@ -2,7 +2,6 @@
 import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import type { Argv } from 'yargs';
-import { prepareZstd } from '../../protocol/records/compression/zstd';
 import type { DumpOptions } from '../log/dump';
 import { FAILED, isClosedPipe, printError, printLine } from '../shared/output';
 
@@ -32,7 +31,6 @@ export function addLogCommands(yargs: Argv): Argv {
 async function runDump(files: readonly string[], options: DumpOptions): Promise<void> {
   const { dumpFile }: typeof import('../log/dump') = require('../log/dump');
   exitOnClosedPipe();
-  await prepareZstd();
 
   for (const file of files) {
     // This throws for a wrong file name, which must not be reported as corruption.
@@ -51,7 +49,6 @@ async function runDump(files: readonly string[], options: DumpOptions): Promise<
 async function runVerify(dir: string, options: { json: boolean | undefined }): Promise<void> {
   const { verify }: typeof import('../log/verify') = require('../log/verify');
   exitOnClosedPipe();
-  await prepareZstd();
 
   const { checked, problems } = verify(dir);
   if (problems.length > 0) process.exitCode = FAILED;

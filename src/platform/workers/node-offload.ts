@@ -1,7 +1,7 @@
 /**
- * Runs tasks on a worker thread, which starts with the first task (24 ms, 8 MB) and exits when it
- * has been idle for a while. More threads would compete with the event loop for the CPU. So a
- * second one helps only while the first is busy with a long task, which must not delay all others.
+ * Runs tasks on up to two worker threads. A thread starts when a task finds none idle (24 ms,
+ * 8 MB), and exits when it has been idle for a while. A request has one task at a time, so it
+ * cannot occupy both. More threads would multiply the memory that hostile batches can take.
  */
 import type { Worker } from 'node:worker_threads';
 import { isOwnProcess } from '../../base/own-process';
@@ -23,8 +23,6 @@ export interface NodeOffloadOptions {
 
 const DEFAULT_IDLE_MS = 10_000;
 const MAX_THREADS = 2;
-/** A task is long if it takes more than this. */
-const LONG_TASK_MS = 20;
 /** Decompressed batches are freed only when V8 collects this space, so it is small. */
 const YOUNG_GENERATION_MB = 6;
 
@@ -53,8 +51,7 @@ interface Thread {
   readonly worker: Worker;
   /** Undefined while the thread is idle. */
   job?: Job | undefined;
-  hasLongTask?: boolean;
-  /** Marks the task as long, or terminates the idle thread. */
+  /** Terminates the idle thread. */
   timer?: Timer;
 }
 
@@ -72,7 +69,7 @@ class NodeOffload implements Offload {
 
   run<Input, Output>(task: OffloadTask<Input, Output>, input: Input): Promise<Output> {
     return new Promise((resolve, reject) => {
-      const request = { task: task.name, input };
+      const request = { task: task.name, input, transferList: task.transferList?.(input) ?? [] };
       this.#queue.push({ request, resolve: resolve as Job['resolve'], reject });
       this.#assignJobs();
     });
@@ -86,7 +83,6 @@ class NodeOffload implements Offload {
 
   #assignJobs(): void {
     while (this.#queue.length > 0) {
-      if (this.#threads.some(({ job, hasLongTask }) => job !== undefined && !hasLongTask)) return;
       const idle = this.#threads.find(({ job }) => job === undefined);
       if (idle === undefined && this.#threads.length === MAX_THREADS) return;
       const job = this.#queue.shift() as Job;
@@ -99,15 +95,10 @@ class NodeOffload implements Offload {
   }
 
   #assign(job: Job, thread: Thread): void {
-    thread.worker.postMessage(job.request);
+    thread.worker.postMessage(job.request, job.request.transferList);
     thread.worker.ref();
     thread.job = job;
-    thread.hasLongTask = false;
     thread.timer?.cancel();
-    thread.timer = this.#clock.setTimer(LONG_TASK_MS, () => {
-      thread.hasLongTask = true;
-      this.#assignJobs();
-    });
   }
 
   #createWorker(): Worker {

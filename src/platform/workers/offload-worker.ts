@@ -8,6 +8,8 @@ import type { Envelope } from '../process/child-isolation';
 export interface OffloadRequest {
   readonly task: string;
   readonly input: unknown;
+  /** Only for threads; see `OffloadTask`. */
+  readonly transferList?: readonly ArrayBuffer[];
 }
 
 export type OffloadReply = { readonly output: unknown } | { readonly error: unknown };
@@ -56,7 +58,9 @@ export function serveOffload(tasks: Tasks, { rareTasks, cleanUp }: Options = {})
   }
   if (parentPort !== null) {
     if (workerData?.isOwnProcess) claimProcess();
-    parentPort.on('message', (request) => parentPort?.postMessage(wrap(runTask(request))));
+    parentPort.on('message', (request: OffloadRequest) => {
+      parentPort?.postMessage(wrap(runTask(request)), request.transferList);
+    });
     return;
   }
   claimProcess();

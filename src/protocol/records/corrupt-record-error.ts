@@ -23,6 +23,11 @@ export class RecordTooLargeError extends CorruptRecordError {
   }
 }
 
+/** This machine cannot run the codec of the records, which may well be valid. */
+export class CodecUnavailableError extends Error {
+  override readonly name = 'CodecUnavailableError';
+}
+
 /**
  * Each block or frame costs an object and a call to the decoder, even if it is empty. So their
  * number is limited too: throws beyond 1,024 and one more for each KiB of `limitBytes`.

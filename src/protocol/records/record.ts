@@ -50,7 +50,7 @@ const INLINE_BATCH_BYTES = 2 * 1024 * 1024;
 /** gzip can take 100 ns for each byte that it reads, without writing anything. */
 const INLINE_GZIP_BYTES = 256 * 1024;
 /** A record takes 30 ns, but ten times as long if its timestamp needs 64 bits. */
-const INLINE_RECORDS = 64 * 1024;
+export const INLINE_RECORDS = 64 * 1024;
 
 /**
  * Whether the event loop may read the records of this batch, with INLINE_DECOMPRESSED_BYTES as the
@@ -118,13 +118,14 @@ export function decompressedRecords(
   buffer: Uint8Array,
   position: number,
   limitBytes: number,
+  decompressBytes = decompress,
 ): RecordsBytes {
   const start = position + batch.BATCH_OVERHEAD;
   const end = position + batch.sizeInBytes(buffer, position);
   const compression = batch.compression(buffer, position);
   if (compression === undefined) throw new CorruptRecordError('unknown compression type');
   if (compression === 'none') return { bytes: asBuffer(buffer), start, end };
-  const bytes = decompress(compression, buffer.subarray(start, end), limitBytes);
+  const bytes = decompressBytes(compression, buffer.subarray(start, end), limitBytes);
   return { bytes, start: 0, end: bytes.length };
 }
 

@@ -17,8 +17,11 @@ import * as batch from './batch';
 import { batchSizeAt, CORRUPT, TORN } from './batches';
 import { copyRecords, wrapRecords } from './builder';
 import { asBuffer } from './bytes';
-import { ZstdUnavailableError } from './compression/zstd';
+import { decompressTemporarily } from './compression/compression';
+import { freeBuffer } from './compression/garbage';
+import { keepDecompressed } from './compression/wasm-codecs';
 import {
+  CodecUnavailableError,
   CorruptRecordError,
   DecompressionLimitError,
   RecordTooLargeError,
@@ -27,7 +30,7 @@ import { MAX_MESSAGE_SET_BYTES, toRecordBatch } from './message-set';
 import {
   decompressedRecords,
   INLINE_DECOMPRESSED_BYTES,
-  isSmallBatch,
+  INLINE_RECORDS,
   type RecordsBytes,
   recordLimitOf,
   recordsOf,
@@ -95,6 +98,18 @@ export interface OffloadedBatch {
   readonly outcome: 'offload';
 }
 
+/**
+ * `validateAppend` itself validates batches up to these sizes. Compressed ones then take about
+ * 0.5 ms, from which on another core gains more than the messages between threads cost.
+ * Uncompressed ones take less time than a copy for another thread, unless they are hostile.
+ */
+const INLINE_BATCH_BYTES: Readonly<Record<batch.CompressionType, number>> = {
+  none: 8 * 1024 * 1024,
+  gzip: 32 * 1024,
+  snappy: 96 * 1024,
+  lz4: 64 * 1024,
+  zstd: 32 * 1024,
+};
 /** `validateAppend` itself compresses this much, which takes 3 ms with gzip. */
 const INLINE_REBUILT_BYTES = 128 * 1024;
 /** Higher levels of zstd need many milliseconds even for a few bytes. */
@@ -138,7 +153,8 @@ export function validateAppend(
 }
 
 export interface ValidateAppendInput {
-  readonly records: Uint8Array;
+  /** Must not share its buffer, because that moves to the other thread. */
+  readonly records: Uint8Array<ArrayBuffer>;
   readonly settings: ValidationSettings;
   readonly nowMs: WallMs;
 }
@@ -146,6 +162,7 @@ export interface ValidateAppendInput {
 /** `validateAppend` on another thread. Pass its result to `receiveOffloaded`. */
 export const validateAppendTask = {
   name: 'validate-append',
+  transferList: ({ records }: ValidateAppendInput) => [records.buffer],
   work: ({ records, settings, nowMs }: ValidateAppendInput): ValidationOutcome =>
     validate(asBuffer(records), settings, nowMs, false) as ValidationOutcome,
 } as const;
@@ -164,8 +181,8 @@ function validate(
 ): ValidationOutcome | OffloadedBatch {
   if (batch.magic(records, 0) < 2) return validateMessageSet(records, settings, nowMs, isInline);
   const size = batch.sizeInBytes(records, 0);
-  const isLarge = !isSmallBatch(records) && size <= settings.maxMessageBytes;
-  if (isInline && isLarge) return { outcome: 'offload' };
+  if (isInline && isCostly(records, size) && size <= settings.maxMessageBytes)
+    return { outcome: 'offload' };
   const headerError = checkHeader(records, settings);
   if (headerError !== undefined) return headerError;
   const whole = size === records.length ? records : records.subarray(0, size);
@@ -174,7 +191,7 @@ function validate(
     : settings.maxDecompressedBytes;
   let payload: RecordsBytes;
   try {
-    payload = decompressedRecords(whole, 0, limitBytes);
+    payload = decompressedRecords(whole, 0, limitBytes, decompressTemporarily);
   } catch (error) {
     const isTooLarge = error instanceof DecompressionLimitError;
     if (isTooLarge && limitBytes < settings.maxDecompressedBytes) return { outcome: 'offload' };
@@ -184,13 +201,21 @@ function validate(
   if ('outcome' in walk) return walk;
   const target = targetCompression(whole, settings);
   if (target === batch.compression(whole, 0) && walk.hasConsecutiveOffsets) {
+    // The other codecs reuse their memory.
+    if (target === 'gzip') freeBuffer(payload.bytes);
     return acceptInPlace(whole, walk, settings, nowMs);
   }
   const isLong =
     payload.end - payload.start > INLINE_REBUILT_BYTES ||
     (settings.compressionLevel ?? 0) > INLINE_COMPRESSION_LEVEL;
   if (isInline && isLong) return { outcome: 'offload' };
-  return rebuild(whole, payload, walk, target, settings, nowMs);
+  const keptPayload = { ...payload, bytes: keepDecompressed(payload.bytes) };
+  return rebuild(whole, keptPayload, walk, target, settings, nowMs);
+}
+
+function isCostly(records: Buffer, size: number): boolean {
+  const compression = batch.compression(records, 0) ?? 'none';
+  return size > INLINE_BATCH_BYTES[compression] || batch.recordCount(records, 0) > INLINE_RECORDS;
 }
 
 /** Converts the messages of an old producer to a batch, and validates that. */
@@ -493,7 +518,7 @@ function rejectCompressed(error: unknown): RejectedBatch {
         'up to 128 MiB if the broker has 2 GiB of memory',
     };
   }
-  if (error instanceof ZstdUnavailableError) {
+  if (error instanceof CodecUnavailableError) {
     return reject(Errors.UNSUPPORTED_COMPRESSION_TYPE, `${error.message}.`);
   }
   if (error instanceof CorruptRecordError) {

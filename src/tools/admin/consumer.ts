@@ -25,10 +25,7 @@ export interface ConsumeOptions {
 /** A small response can decompress to gigabytes, so it is yielded in parts of about this size. */
 const CHUNK_BYTES = 1024 * 1024;
 
-/**
- * Yields the messages of each partition in order. Retries until the client's timeout. A process
- * without a broker must call `prepareZstd()` first.
- */
+/** Yields the messages of each partition in order. Retries until the client's timeout. */
 export async function* consume(
   client: ClusterClient,
   options: ConsumeOptions,

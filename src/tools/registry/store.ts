@@ -15,7 +15,6 @@ import { Produce } from '../../protocol/apis/produce';
 import { ApiError, Errors } from '../../protocol/errors';
 import * as batch from '../../protocol/records/batch';
 import { batchPositions } from '../../protocol/records/batches';
-import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { NO_BYTES } from '../../protocol/schema';
 import {
   type ClusterClient,
@@ -324,8 +323,6 @@ export class Store {
       const bytes = records ?? NO_BYTES;
       const positions = batchPositions(bytes);
       if (positions.length > 0) {
-        const hasZstd = positions.some((position) => batch.compression(bytes, position) === 'zstd');
-        if (hasZstd) await prepareZstd();
         await inTurns(this.platform.clock, replay.applyBatches(bytes, positions));
       } else if (highWatermark >= endOffset) {
         // Compaction has removed all remaining records.

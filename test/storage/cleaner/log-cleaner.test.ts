@@ -2,7 +2,6 @@
 import { diskError } from '../../../src/platform/disk/disk-error';
 import { COMPRESSION_TYPES } from '../../../src/protocol/records/batch';
 import { buildBatch } from '../../../src/protocol/records/builder';
-import { prepareZstd } from '../../../src/protocol/records/compression/zstd';
 import { segmentPath } from '../../../src/storage/files/names';
 import { logSettings } from '../../../src/storage/settings';
 import { topicSettings } from '../../support/settings';
@@ -44,7 +43,6 @@ describe('records', () => {
   test.each(COMPRESSION_TYPES)(
     'a batch keeps its codec (%s), offsets, timestamps and headers',
     async (compression) => {
-      await prepareZstd();
       const table = await start();
       const headers = [{ key: 'h', value: Buffer.from('v') }];
       const records = [

@@ -3,7 +3,6 @@
  * a message counts as consumed only after it has reached standard output or was skipped on purpose.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { prepareZstd } from '../../../protocol/records/compression/zstd';
 import type { Properties } from '../../../settings/settings';
 import type { ClusterClient } from '../../../tools/admin/cluster-client';
 import { explainClientError } from '../../shared/connect';
@@ -74,7 +73,6 @@ export async function printMessages<Message extends PrintableMessage>(
   const timeoutMs = args.getInteger('timeout-ms') ?? NO_LIMIT;
   const configFile = args.get(resolveOptionName(args, consumer.syntax.configOption));
 
-  await prepareZstd();
   const client = context.createClient(consumer.properties);
   const reader = consumer.createReader(client, createWarnOnce(context.warn));
 

@@ -5,7 +5,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deferred } from '../../../base/deferred';
 import { COMPRESSION_TYPES, type CompressionType } from '../../../protocol/records/batch';
-import { prepareZstd } from '../../../protocol/records/compression/zstd';
 import type { Properties } from '../../../settings/settings';
 import { isRequestError, NotFoundError } from '../../../tools/admin/cluster-client';
 import type { NewMessage } from '../../../tools/admin/messages';
@@ -179,7 +178,6 @@ async function createBatchSender(
   warnOfIgnored(listIgnoredNames(args, properties), warn);
 
   const compression = parseCompression(args);
-  if (compression === 'zstd') await prepareZstd();
   const client = createClient(properties);
   const openProducer = async (): Promise<Producer> => {
     await waitForBrokers(client, warn);

@@ -1,40 +1,37 @@
 /** Compresses and decompresses the records of a batch with any of Kafka's compression types. */
 import type { CompressionType } from '../batch';
-import { collectIfDue, trackGarbage } from './garbage';
+import { collectIfDue } from './garbage';
 import { compressGzip, decompressGzip } from './gzip';
 import { compressLz4, decompressLz4 } from './lz4';
 import { compressSnappy, decompressSnappy } from './snappy';
+import { keepDecompressed } from './wasm-codecs';
 import { compressZstd, decompressZstd } from './zstd';
 
 /** The limit for the decompressed size of a batch in a log. Kafka has no such limit. */
 export const DEFAULT_DECOMPRESSED_LIMIT_BYTES = 128 * 1024 * 1024;
 
 /**
- * Decompresses records. Throws `DecompressionLimitError` before it allocates more than
- * `limitBytes`, and `CorruptRecordError` if the bytes are invalid.
+ * Decompresses records. Throws `DecompressionLimitError` as soon as they exceed `limitBytes`,
+ * `CorruptRecordError` if the bytes are invalid, and `CodecUnavailableError` without WebAssembly.
  */
 export function decompress(
   compression: Exclude<CompressionType, 'none'>,
   bytes: Uint8Array,
   limitBytes: number,
 ): Buffer {
-  collectIfDue('minor');
-  // A decoder that fails may have written up to the limit.
-  let writtenBytes = limitBytes;
-  try {
-    const decompressed = decompressWith(compression, bytes, limitBytes);
-    writtenBytes = decompressed.length;
-    return decompressed;
-  } finally {
-    trackGarbage(writtenBytes);
-  }
+  return keepDecompressed(decompressTemporarily(compression, bytes, limitBytes));
 }
 
-function decompressWith(
+/**
+ * Like `decompress`, but the result is valid only until this thread compresses or decompresses
+ * anything else. That saves a buffer, whose garbage collection costs more than decompressing lz4.
+ */
+export function decompressTemporarily(
   compression: Exclude<CompressionType, 'none'>,
   bytes: Uint8Array,
   limitBytes: number,
 ): Buffer {
+  collectIfDue('minor');
   switch (compression) {
     case 'gzip':
       return decompressGzip(bytes, limitBytes);

@@ -13,19 +13,31 @@ type Collector = (options?: { readonly type: 'minor' }) => void;
 
 /** Decompressing this much takes many times as long as collecting the young objects. */
 const MAX_GARBAGE_BYTES = 8 * 1024 * 1024;
-
-/**
- * Native modules return a buffer for each block. Above this size, the decoders in JavaScript write
- * all blocks into one buffer instead, which takes half the memory.
- */
-export const MAX_JOINED_BYTES = 2 * 1024 * 1024;
+/** Freeing a smaller buffer costs more than collecting it, and it may be part of Node's pool. */
+const MIN_FREED_BYTES = 32 * 1024;
 
 let garbageBytes = 0;
 let collector: Collector | undefined;
+let closedPort: InstanceType<typeof MessagePort> | undefined;
 
 /** Records that buffers of this size will soon be unused. */
 export function trackGarbage(bytes: number): void {
   garbageBytes += bytes;
+}
+
+/**
+ * Frees the whole buffer behind `bytes` at once; the caller must be its only user. V8 starts a
+ * major collection for every few megabytes of buffers, and their replacements cause page faults.
+ */
+export function freeBuffer({ buffer, length }: Uint8Array): void {
+  if (length < MIN_FREED_BYTES || !isOwnProcess()) return;
+  if (closedPort === undefined) {
+    closedPort = new MessageChannel().port1;
+    closedPort.close();
+  }
+  // A closed port takes the buffer and drops it. Node.js 20 lacks `buffer.transfer(0)`.
+  closedPort.postMessage(undefined, [buffer as ArrayBuffer]);
+  garbageBytes = Math.max(garbageBytes - length, 0);
 }
 
 /** Collects the garbage of this thread, if enough has accumulated and the process is ottla's. */

@@ -1,6 +1,7 @@
 /** gzip (RFC 1952), with Node's zlib. */
 import { constants, gunzipSync, gzipSync } from 'node:zlib';
 import { CorruptRecordError, DecompressionLimitError } from '../corrupt-record-error';
+import { trackGarbage } from './garbage';
 
 /** The maximum compression ratio of deflate. */
 const MAX_RATIO = 1032;
@@ -16,8 +17,12 @@ export function decompressGzip(bytes: Uint8Array, limitBytes: number): Buffer {
   try {
     const chunkSize = Math.max(Math.min(claimedSize(bytes), limitBytes) + 1, MIN_CHUNK);
     // If the output filled the chunk exactly, zlib would allocate a second one.
-    return gunzipSync(bytes, { maxOutputLength: limitBytes, chunkSize });
+    const content = gunzipSync(bytes, { maxOutputLength: limitBytes, chunkSize });
+    trackGarbage(content.length);
+    return content;
   } catch (error) {
+    // The decoder may have written up to the limit.
+    trackGarbage(limitBytes);
     const code = (error as NodeJS.ErrnoException).code;
     if (code === 'ERR_BUFFER_TOO_LARGE') throw new DecompressionLimitError(limitBytes);
     throw new CorruptRecordError(`gzip: ${(error as Error).message}`);

@@ -9,15 +9,7 @@ import {
   checkBlockCount,
   DecompressionLimitError,
 } from '../corrupt-record-error';
-import { MAX_JOINED_BYTES } from './garbage';
-import { decompressSnappyBlock, snappyBlockSize } from './snappy-block';
-
-/** Compresses and decompresses one raw block. */
-export interface SnappyProvider {
-  compress(bytes: Uint8Array): Uint8Array;
-  /** Throws `CorruptRecordError` if the result does not have the size in the block header. */
-  decompress(block: Uint8Array): Uint8Array;
-}
+import { compressBlock, decompressBlocks, SNAPPY_BLOCK } from './wasm-codecs';
 
 const MAGIC = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00]);
 const HEADER_BYTES = 16;
@@ -26,15 +18,17 @@ const VERSION = 1;
 const BLOCK_BYTES = 32 * 1024;
 /** The magic's first four bytes. Instead of a block length, they start another framed stream. */
 const MAGIC_AS_LENGTH = MAGIC.readInt32BE(0);
+/** The maximum compression ratio: a copy of three bytes produces at most 64. */
+const MAX_RATIO = 22;
 
-export function compressSnappy(bytes: Uint8Array, provider = chosenProvider()): Buffer {
+export function compressSnappy(bytes: Uint8Array): Buffer {
   const header = Buffer.alloc(HEADER_BYTES);
   header.set(MAGIC);
   header.writeInt32BE(VERSION, 8);
   header.writeInt32BE(VERSION, 12);
   const parts: Uint8Array[] = [header];
   for (let at = 0; at < bytes.length; at += BLOCK_BYTES) {
-    const block = provider.compress(bytes.subarray(at, at + BLOCK_BYTES));
+    const block = compressBlock(SNAPPY_BLOCK, bytes.subarray(at, at + BLOCK_BYTES));
     const length = Buffer.allocUnsafe(4);
     length.writeInt32BE(block.length, 0);
     parts.push(length, block);
@@ -43,69 +37,28 @@ export function compressSnappy(bytes: Uint8Array, provider = chosenProvider()): 
 }
 
 /** Adds up the decompressed sizes of all blocks before it decompresses any. */
-export function decompressSnappy(
-  bytes: Uint8Array,
-  limitBytes: number,
-  provider = chosenProvider(),
-): Buffer {
-  const blocks = readBlocks(asBuffer(bytes), limitBytes);
+export function decompressSnappy(bytes: Uint8Array, limitBytes: number): Buffer {
+  const blocks = readBlocks(asBuffer(bytes), limitBytes).map((block) => ({
+    bytes: block,
+    maxSize: readDecompressedSize(block),
+  }));
   let total = 0;
-  for (const block of blocks) total += snappyBlockSize(block);
+  for (const { maxSize } of blocks) total += maxSize;
   if (total > limitBytes) throw new DecompressionLimitError(limitBytes);
-  if (total > MAX_JOINED_BYTES) {
-    const into = Buffer.allocUnsafe(total);
-    let at = 0;
-    for (const block of blocks) at += decompressSnappyBlock(block, into.subarray(at)).length;
-    return into;
+  return decompressBlocks(SNAPPY_BLOCK, blocks, limitBytes);
+}
+
+/** Reads the varint at the start of a block. Throws if the block is too short for that size. */
+function readDecompressedSize(block: Uint8Array): number {
+  let size = 0;
+  for (let at = 0, scale = 1; at < 5 && at < block.length; at++, scale *= 128) {
+    const byte = block[at] as number;
+    size += (byte & 0x7f) * scale;
+    if (byte >= 0x80) continue;
+    if (size > block.length * MAX_RATIO) break;
+    return size;
   }
-  const contents = blocks.map((block) => provider.decompress(block));
-  return contents.length === 1
-    ? asBuffer(contents[0] as Uint8Array)
-    : Buffer.concat(contents, total);
-}
-
-/** Loads a provider; `undefined` if it is not available. */
-export function loadSnappyProvider(name: 'snappy' | 'javascript'): SnappyProvider | undefined {
-  if (name === 'javascript') return javaScriptProvider();
-  try {
-    return nativeProvider(require('snappy') as typeof import('snappy'));
-  } catch {
-    // Not available for this platform: the caller tries the next provider.
-    return undefined;
-  }
-}
-
-let chosen: SnappyProvider | undefined;
-
-function chosenProvider(): SnappyProvider {
-  chosen ??= loadSnappyProvider('snappy') ?? javaScriptProvider();
-  return chosen;
-}
-
-function javaScriptProvider(): SnappyProvider {
-  const snappyjs = require('snappyjs') as { compress(bytes: Uint8Array): Uint8Array };
-  return {
-    // The module does not recognize byte arrays of another realm, so pass a Buffer.
-    compress: (bytes) => snappyjs.compress(asBuffer(bytes)),
-    decompress: decompressSnappyBlock,
-  };
-}
-
-/**
- * Copies the result into memory that V8 manages. Returning native memory is six times slower,
- * including its garbage collection (16 KiB: 42 µs instead of 7 µs).
- */
-function nativeProvider(native: typeof import('snappy')): SnappyProvider {
-  return {
-    compress: (bytes) => native.compressSync(bytes, { copyOutputData: true }),
-    decompress(block) {
-      try {
-        return native.uncompressSync(block, { asBuffer: true, copyOutputData: true }) as Buffer;
-      } catch (error) {
-        throw new CorruptRecordError(`snappy: ${(error as Error).message}`);
-      }
-    },
-  };
+  throw new CorruptRecordError('invalid size in a snappy block');
 }
 
 /** The raw blocks of a framed stream, or the whole input as a single raw block. */

@@ -1,227 +1,135 @@
 /**
- * Zstandard (RFC 8878). Uses Node's zlib from Node 22.15 on, otherwise a native module, otherwise
- * WebAssembly. The native decoder cannot limit the decompressed size, so the structure of the
- * frames is checked first.
+ * Zstandard (RFC 8878). This file reads the structure of the frames (§3.1) before it decompresses
+ * them, to learn how much memory they can need.
  */
-import * as zlib from 'node:zlib';
 import { asBuffer } from '../bytes';
-import { CorruptRecordError, DecompressionLimitError } from '../corrupt-record-error';
-import { MAX_JOINED_BYTES } from './garbage';
-import { readZstdFrames, type ZstdFrame } from './zstd-frame';
+import {
+  CorruptRecordError,
+  checkBlockCount,
+  DecompressionLimitError,
+} from '../corrupt-record-error';
+import { compressBlock, decompressBlocks, ZSTD_FRAMES } from './wasm-codecs';
 
-export interface ZstdProvider {
-  readonly name: ZstdProviderName;
-  /** Whether the decoder stops at a given limit. */
-  readonly isBounded: boolean;
-  compress(bytes: Buffer, level: number): Uint8Array;
-  /** Decompresses complete frames to at most `limitBytes`. */
-  decompress(bytes: Buffer, frames: readonly ZstdFrame[], limitBytes: number): Uint8Array;
-}
-
-export type ZstdProviderName = 'node' | '@toondepauw/node-zstd' | '@bokuweb/zstd-wasm';
-
-/** No zstd provider is available on this machine, or `prepareZstd` was not awaited. */
-export class ZstdUnavailableError extends Error {
-  override readonly name = 'ZstdUnavailableError';
+interface ZstdFrame {
+  readonly end: number;
+  /** The minimum and maximum decompressed size, if the frame is valid. */
+  readonly atLeast: number;
+  readonly atMost: number;
 }
 
 const DEFAULT_LEVEL = 3;
+const MAX_LEVEL = 22;
+const MAGIC = 0xfd2fb528;
+const SKIPPABLE_MAGIC = 0x184d2a50;
+/** The maximum decompressed size of a block. */
+const MAX_BLOCK_BYTES = 128 * 1024;
+/**
+ * The window descriptor for 128 MiB. Decoders, including those of consumers, reject larger windows
+ * by default.
+ */
+const MAX_WINDOW = (27 - 10) << 3;
+const DICTIONARY_ID_BYTES = [0, 1, 2, 4] as const;
+const RAW = 0;
+const RUN = 1;
+const COMPRESSED = 2;
 
 /** `level` is -131072 to 22. The default 3 is also the default of zstd and Kafka. */
-export function compressZstd(
-  bytes: Uint8Array,
-  level = DEFAULT_LEVEL,
-  provider = chosenProvider(),
-): Buffer {
-  return asBuffer(provider.compress(asBuffer(bytes), level));
+export function compressZstd(bytes: Uint8Array, level = DEFAULT_LEVEL): Buffer {
+  // The module offers ten of the positive levels, evenly spaced.
+  return compressBlock(ZSTD_FRAMES, bytes, Math.max(Math.round((10 * level) / MAX_LEVEL), 1));
 }
 
 /** Decompresses all frames. */
-export function decompressZstd(
-  bytes: Uint8Array,
-  limitBytes: number,
-  provider = chosenProvider(),
-): Buffer {
-  const frames = readZstdFrames(asBuffer(bytes), limitBytes);
+export function decompressZstd(bytes: Uint8Array, limitBytes: number): Buffer {
+  const frames = readFrames(asBuffer(bytes), limitBytes);
   if (frames.length === 0) throw new CorruptRecordError('no compressed data');
   let atLeast = 0;
   let atMost = 0;
   for (const frame of frames) {
-    atLeast += Math.max(frame.atLeast, frame.claimedSize ?? 0);
+    atLeast += frame.atLeast;
     atMost += frame.atMost;
   }
   if (atLeast > limitBytes) throw new DecompressionLimitError(limitBytes);
-  let taken = provider;
-  if (!provider.isBounded && atMost > limitBytes) taken = boundedProvider(limitBytes);
-  // The native module needs several times the size of a large result, and frees it late.
-  else if (!provider.isBounded && atMost > MAX_JOINED_BYTES) taken = wasm ?? provider;
-  return asBuffer(taken.decompress(asBuffer(bytes), frames, limitBytes));
+  const maxSize = Math.min(atMost, limitBytes);
+  return decompressBlocks(ZSTD_FRAMES, [{ bytes, maxSize }], limitBytes);
 }
 
-/** Loads a provider; `undefined` if it is not available. WebAssembly must have been prepared. */
-export function loadZstdProvider(name: ZstdProviderName): ZstdProvider | undefined {
-  try {
-    if (name === 'node') return nodeProvider();
-    if (name === '@bokuweb/zstd-wasm') return wasm;
-    return nativeProvider(
-      require('@toondepauw/node-zstd') as typeof import('@toondepauw/node-zstd'),
-    );
-  } catch {
-    // Not available for this platform: the caller tries the next provider.
-    return undefined;
-  }
-}
-
-/**
- * Loads WebAssembly if no other provider is available. Await it on each thread before the first
- * batch. This is fast if Node has zstd; otherwise it loads the native module (about 3 ms). Returns
- * false if zstd is not available; batches with zstd are then rejected.
- */
-export async function prepareZstd(): Promise<boolean> {
-  if ((loadZstdProvider('node') ?? loadZstdProvider('@toondepauw/node-zstd')) !== undefined) {
-    return true;
-  }
-  try {
-    await prepareZstdWasm();
-  } catch {
-    return false;
-  }
-  return true;
-}
-
-/**
- * Like `prepareZstd`, for the thread that reads large batches. It also needs a decoder that stops
- * at a limit, because a small batch can have many blocks; see `boundedProvider`.
- */
-export async function prepareBoundedZstd(): Promise<void> {
-  if (loadZstdProvider('node') !== undefined) return;
-  // Without WebAssembly, the native module reads what it safely can.
-  await prepareZstdWasm().catch(prepareZstd);
-}
-
-/** Loads WebAssembly even if another provider is available (about 10 ms, once). */
-export async function prepareZstdWasm(): Promise<void> {
-  if (wasm !== undefined) return;
-  const module = require('@bokuweb/zstd-wasm') as typeof import('@bokuweb/zstd-wasm');
-  await module.init();
-  wasm = wasmProvider(module);
-}
-
-let wasm: ZstdProvider | undefined;
-let chosen: ZstdProvider | undefined;
-
-function chosenProvider(): ZstdProvider {
-  chosen ??= loadZstdProvider('node') ?? loadZstdProvider('@toondepauw/node-zstd') ?? wasm;
-  if (chosen === undefined) throw new ZstdUnavailableError('zstd is not available on this machine');
-  return chosen;
-}
-
-/**
- * Decompresses frames whose structure allows a size above the limit, which means more than
- * `limitBytes` / 128 KiB blocks. Only WebAssembly can do that with limited memory. Without it the
- * frames are rejected as too large.
- */
-function boundedProvider(limitBytes: number): ZstdProvider {
-  if (wasm === undefined) throw new DecompressionLimitError(limitBytes);
-  return wasm;
-}
-
-interface ZlibWithZstd {
-  readonly zstdCompressSync?: (bytes: Uint8Array, options: { params: object }) => Buffer;
-  readonly zstdDecompressSync?: (bytes: Uint8Array, options: object) => Buffer;
-  readonly constants: { readonly ZSTD_c_compressionLevel?: number };
-}
-
-function nodeProvider(): ZstdProvider | undefined {
-  const { zstdCompressSync, zstdDecompressSync, constants } = zlib as unknown as ZlibWithZstd;
-  if (zstdCompressSync === undefined || zstdDecompressSync === undefined) return undefined;
-  const levelName = constants.ZSTD_c_compressionLevel as number;
-  return {
-    name: 'node',
-    isBounded: true,
-    compress: (bytes, level) => zstdCompressSync(bytes, { params: { [levelName]: level } }),
-    // Node 22 stops after the first frame, so decompress each frame separately.
-    decompress: (bytes, frames, limitBytes) =>
-      frameByFrame(frames, limitBytes, (frame, left) => {
-        const chunkSize = Math.min(Math.max(frame.claimedSize ?? 0, MIN_CHUNK), MAX_CHUNK);
-        const options = { maxOutputLength: Math.max(left, 1), chunkSize };
-        return zstdDecompressSync(bytes.subarray(frame.start, frame.end), options);
-      }),
-  };
-}
-
-const MIN_CHUNK = 16 * 1024;
-const MAX_CHUNK = 1024 * 1024;
-
-function nativeProvider(native: typeof import('@toondepauw/node-zstd')): ZstdProvider {
-  const encoders = new Map<number, InstanceType<typeof native.Encoder>>();
-  const decoder = new native.Decoder();
-  return {
-    name: '@toondepauw/node-zstd',
-    isBounded: false,
-    compress(bytes, level) {
-      const encoder = encoders.get(level) ?? new native.Encoder(level);
-      encoders.set(level, encoder);
-      return encoder.encodeSync(bytes);
-    },
-    decompress: (bytes, frames, limitBytes) =>
-      frameByFrame(frames, limitBytes, (frame) =>
-        decoder.decodeSync(bytes.subarray(frame.start, frame.end)),
-      ),
-  };
-}
-
-function wasmProvider(module: typeof import('@bokuweb/zstd-wasm')): ZstdProvider {
-  return {
-    name: '@bokuweb/zstd-wasm',
-    isBounded: true,
-    compress: (bytes, level) => module.compress(bytes, level),
-    decompress: (bytes, frames, limitBytes) =>
-      frameByFrame(frames, limitBytes, (frame, left) => {
-        // Allocates the size in the frame header or, without one, this size.
-        const defaultHeapSize = Math.max(Math.min(frame.atMost, left), 1);
-        return module.decompress(bytes.subarray(frame.start, frame.end), { defaultHeapSize });
-      }),
-  };
-}
-
-function frameByFrame(
-  frames: readonly ZstdFrame[],
-  limitBytes: number,
-  decompressFrame: (frame: ZstdFrame, leftBytes: number) => Uint8Array,
-): Uint8Array {
-  const contents: Uint8Array[] = [];
-  let left = limitBytes;
-  for (const frame of frames) {
-    const content = orCorrupt(() => {
-      try {
-        return decompressFrame(frame, left);
-      } catch (error) {
-        if (frame.atMost > left && isTooLarge(error)) throw new DecompressionLimitError(limitBytes);
-        throw error;
-      }
-    });
-    // Decoders can return less than the size in the header without an error.
-    if (frame.claimedSize !== undefined && frame.claimedSize !== content.length) {
-      throw new CorruptRecordError('a zstd frame does not have the size in its header');
+/** Reads all but skippable frames. Throws `CorruptRecordError` if one is invalid or incomplete. */
+function readFrames(bytes: Buffer, limitBytes: number): ZstdFrame[] {
+  const frames: ZstdFrame[] = [];
+  let at = 0;
+  while (at < bytes.length) {
+    const magic = readUInt32(bytes, at);
+    if ((magic & 0xfffffff0) >>> 0 === SKIPPABLE_MAGIC) {
+      at += 8 + readUInt32(bytes, at + 4);
+      if (at > bytes.length) throw new CorruptRecordError('incomplete zstd frame');
+      continue;
     }
-    left -= content.length;
-    if (left < 0) throw new DecompressionLimitError(limitBytes);
-    contents.push(content);
+    if (magic !== MAGIC) throw new CorruptRecordError('not a zstd frame');
+    const frame = readFrame(bytes, at);
+    // A decoder needs far longer to start a frame than to start a block.
+    checkBlockCount(8 * frames.push(frame), limitBytes);
+    at = frame.end;
   }
-  return contents.length === 1 ? (contents[0] as Uint8Array) : Buffer.concat(contents);
+  return frames;
 }
 
-/** The errors of Node (beyond `maxOutputLength`) and WebAssembly (ZSTD_error_dstSize_tooSmall). */
-const isTooLarge = (error: unknown): boolean =>
-  (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE' ||
-  String((error as Error).message).endsWith(' -70');
-
-function orCorrupt(decompress: () => Uint8Array): Uint8Array {
-  try {
-    return decompress();
-  } catch (error) {
-    if (error instanceof CorruptRecordError) throw error;
-    throw new CorruptRecordError(`zstd: ${(error as Error).message}`);
+function readFrame(bytes: Buffer, start: number): ZstdFrame {
+  const descriptor = readByte(bytes, start + 4);
+  const isSingleSegment = (descriptor & 0x20) !== 0;
+  if (!isSingleSegment && readByte(bytes, start + 5) > MAX_WINDOW) {
+    throw new CorruptRecordError('the window of a zstd frame is too large');
   }
+  const hasChecksum = (descriptor & 0x04) !== 0;
+  const sizeFlag = descriptor >> 6;
+  const sizeBytes = sizeFlag === 0 ? (isSingleSegment ? 1 : 0) : 1 << sizeFlag;
+  const sizeAt =
+    start + 5 + (isSingleSegment ? 0 : 1) + (DICTIONARY_ID_BYTES[descriptor & 3] as number);
+  let at = sizeAt + sizeBytes;
+  let atLeast = 0;
+  let atMost = 0;
+  for (let isLast = false; !isLast; ) {
+    const header =
+      readByte(bytes, at) | (readByte(bytes, at + 1) << 8) | (readByte(bytes, at + 2) << 16);
+    const kind = (header >> 1) & 3;
+    const size = header >> 3;
+    if (size > MAX_BLOCK_BYTES) throw new CorruptRecordError('a zstd block is too large');
+    if (kind !== RAW && kind !== RUN && kind !== COMPRESSED) {
+      throw new CorruptRecordError('unknown type of zstd block');
+    }
+    at += 3 + (kind === RUN ? 1 : size);
+    atLeast += kind === COMPRESSED ? 0 : size;
+    atMost += kind === COMPRESSED ? MAX_BLOCK_BYTES : size;
+    isLast = (header & 1) !== 0;
+  }
+  const end = hasChecksum ? at + 4 : at;
+  if (end > bytes.length) throw new CorruptRecordError('incomplete zstd frame');
+  const claimedSize = readSize(bytes, sizeAt, sizeBytes) ?? 0;
+  return { end, atLeast: Math.max(atLeast, claimedSize), atMost };
+}
+
+function readSize(bytes: Buffer, at: number, width: number): number | undefined {
+  switch (width) {
+    case 0:
+      return undefined;
+    case 1:
+      return bytes.readUInt8(at);
+    case 2:
+      return bytes.readUInt16LE(at) + 256;
+    case 4:
+      return bytes.readUInt32LE(at);
+    default:
+      return Number(bytes.readBigUInt64LE(at));
+  }
+}
+
+function readByte(bytes: Buffer, at: number): number {
+  const byte = bytes[at];
+  if (byte === undefined) throw new CorruptRecordError('incomplete zstd frame');
+  return byte;
+}
+
+function readUInt32(bytes: Buffer, at: number): number {
+  if (at + 4 > bytes.length) throw new CorruptRecordError('incomplete zstd frame');
+  return bytes.readUInt32LE(at);
 }

@@ -14,6 +14,7 @@ import { Produce } from '../../../protocol/apis/produce';
 import { keepRecords } from '../../../protocol/buffer-pool';
 import { ApiError, Errors, errorName } from '../../../protocol/errors';
 import { BATCH_OVERHEAD, isTransactional, magic } from '../../../protocol/records/batch';
+import { freeBuffer } from '../../../protocol/records/compression/garbage';
 import {
   checkFraming,
   type RejectedBatch,
@@ -252,7 +253,9 @@ function append(
   const input = { records: new Uint8Array(records), settings, nowMs };
   return rules.tasks.run(async () => {
     const received = receiveOffloaded(await services.offload.run(validateAppendTask, input));
-    return appendValidated(partition, received, verification, rules, context, services);
+    const result = appendValidated(partition, received, verification, rules, context, services);
+    if (received.outcome === 'accepted') freeBuffer(received.batch);
+    return result;
   });
 }
 
