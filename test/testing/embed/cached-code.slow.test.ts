@@ -212,6 +212,21 @@ describe('the library', () => {
     expect(caches()).toEqual([]);
   });
 
+  test('loads a codec although the test mocks the file system', async () => {
+    jest.resetModules();
+    jest.doMock('node:fs');
+    const { startBroker }: typeof import('../../../src') = require(join(dist, 'index.js'));
+    const topics = [{ topic: 't', settings: { 'compression.type': 'lz4' } }];
+    const broker = await startBroker({ topics });
+    try {
+      await broker.produce('t', [{ value: 'tea' }]);
+      expect(await broker.messages('t', { as: 'string' })).toMatchObject([{ value: 'tea' }]);
+    } finally {
+      jest.dontMock('node:fs');
+      await broker.stop();
+    }
+  });
+
   test("runs in the context of Jest's test file, but Jest does not have to compile it", async () => {
     const { startBroker }: typeof import('../../../src') = require(join(dist, 'index.js'));
     const broker = await startBroker();

@@ -32,6 +32,8 @@ export interface Block {
   readonly bytes: Uint8Array;
   /** The decoder fails instead of writing more bytes than this. */
   readonly maxSize: number;
+  /** `maxSize` comes from the limit, so a block that needs more may still be valid. */
+  readonly isCapped?: boolean;
   /** The bytes are not compressed. */
   readonly isStored?: boolean;
 }
@@ -62,7 +64,8 @@ declare const WebAssembly: {
 };
 
 const STATUS_OK = 0;
-const STATUS_OUTPUT_TOO_SMALL = 3;
+/** The second status is for data that does not declare its decompressed size. */
+const STATUSES_OUTPUT_TOO_SMALL = [3, 4];
 const SIZE_BYTES = 4;
 /**
  * The memory of an instance never shrinks, so one that has grown beyond this is not used again.
@@ -108,7 +111,7 @@ export function decompressBlocks(
   return withInstance(codec, (instance) => {
     const { sizeAt, inputAt, outputAt } = instance.reserve(inputCapacity, outputCapacity);
     let end = outputAt;
-    for (const { bytes, maxSize, isStored } of blocks) {
+    for (const { bytes, maxSize, isCapped, isStored } of blocks) {
       if (isStored) {
         instance.memory.set(bytes, end);
         end += bytes.length;
@@ -122,7 +125,7 @@ export function decompressBlocks(
           end,
           sizeAt,
         );
-        if (status === STATUS_OUTPUT_TOO_SMALL && maxSize === limitBytes) {
+        if (isCapped && STATUSES_OUTPUT_TOO_SMALL.includes(status)) {
           throw new DecompressionLimitError(limitBytes);
         }
         if (status !== STATUS_OK) throw new CorruptRecordError(`invalid ${codec} block`);
@@ -163,10 +166,11 @@ class Instance {
   reserve(inputBytes: number, outputBytes: number) {
     const bytes = SIZE_BYTES + inputBytes + outputBytes;
     if (bytes > this.#reservedBytes) {
-      const address = this.exports.cu_alloc(bytes);
-      if (address === 0) throw new RangeError(`a codec could not allocate ${bytes} bytes`);
+      // Freeing first lets the allocator extend the same memory.
       this.exports.cu_free(this.#reservedAt);
-      this.#reservedAt = address;
+      this.#reservedBytes = 0;
+      this.#reservedAt = this.exports.cu_alloc(bytes);
+      if (this.#reservedAt === 0) throw new RangeError(`a codec could not allocate ${bytes} bytes`);
       this.#reservedBytes = bytes;
     }
     const inputAt = this.#reservedAt + SIZE_BYTES;

@@ -12,6 +12,8 @@ import { compressBlock, decompressBlocks, ZSTD_FRAMES } from './wasm-codecs';
 
 interface ZstdFrame {
   readonly end: number;
+  /** The position of the window descriptor. A frame with a single segment has none. */
+  readonly windowAt: number | undefined;
   /** The minimum and maximum decompressed size, if the frame is valid. */
   readonly atLeast: number;
   readonly atMost: number;
@@ -28,6 +30,8 @@ const MAX_BLOCK_BYTES = 128 * 1024;
  * by default.
  */
 const MAX_WINDOW = (27 - 10) << 3;
+/** Levels up to 19 use at most this window, so their frames are never copied to reduce it. */
+const USUAL_WINDOW_BYTES = 8 * 1024 * 1024;
 const DICTIONARY_ID_BYTES = [0, 1, 2, 4] as const;
 const RAW = 0;
 const RUN = 1;
@@ -50,8 +54,33 @@ export function decompressZstd(bytes: Uint8Array, limitBytes: number): Buffer {
     atMost += frame.atMost;
   }
   if (atLeast > limitBytes) throw new DecompressionLimitError(limitBytes);
-  const maxSize = Math.min(atMost, limitBytes);
-  return decompressBlocks(ZSTD_FRAMES, [{ bytes, maxSize }], limitBytes);
+  const outputBytes = Math.min(atMost, limitBytes);
+  const block = {
+    bytes: reduceWindows(bytes, frames, Math.max(outputBytes, USUAL_WINDOW_BYTES)),
+    // Without a spare byte, the decoder fails if an empty frame follows a full output.
+    maxSize: outputBytes + 1,
+    isCapped: atMost > limitBytes,
+  };
+  return decompressBlocks(ZSTD_FRAMES, [block], limitBytes);
+}
+
+/**
+ * The decoder allocates the window that a frame asks for, but needs none larger than the output.
+ * Returns a changed copy if a frame asks for more than `windowBytes`, rounded up to a power of two.
+ */
+function reduceWindows(
+  bytes: Uint8Array,
+  frames: readonly ZstdFrame[],
+  windowBytes: number,
+): Uint8Array {
+  const descriptor = (Math.ceil(Math.log2(windowBytes)) - 10) << 3;
+  let copy: Buffer | undefined;
+  for (const { windowAt } of frames) {
+    if (windowAt === undefined || (bytes[windowAt] as number) <= descriptor) continue;
+    copy ??= Buffer.from(bytes);
+    copy[windowAt] = descriptor;
+  }
+  return copy ?? bytes;
 }
 
 /** Reads all but skippable frames. Throws `CorruptRecordError` if one is invalid or incomplete. */
@@ -77,7 +106,8 @@ function readFrames(bytes: Buffer, limitBytes: number): ZstdFrame[] {
 function readFrame(bytes: Buffer, start: number): ZstdFrame {
   const descriptor = readByte(bytes, start + 4);
   const isSingleSegment = (descriptor & 0x20) !== 0;
-  if (!isSingleSegment && readByte(bytes, start + 5) > MAX_WINDOW) {
+  const windowAt = isSingleSegment ? undefined : start + 5;
+  if (windowAt !== undefined && readByte(bytes, windowAt) > MAX_WINDOW) {
     throw new CorruptRecordError('the window of a zstd frame is too large');
   }
   const hasChecksum = (descriptor & 0x04) !== 0;
@@ -105,7 +135,7 @@ function readFrame(bytes: Buffer, start: number): ZstdFrame {
   const end = hasChecksum ? at + 4 : at;
   if (end > bytes.length) throw new CorruptRecordError('incomplete zstd frame');
   const claimedSize = readSize(bytes, sizeAt, sizeBytes) ?? 0;
-  return { end, atLeast: Math.max(atLeast, claimedSize), atMost };
+  return { end, windowAt, atLeast: Math.max(atLeast, claimedSize), atMost };
 }
 
 function readSize(bytes: Buffer, at: number, width: number): number | undefined {

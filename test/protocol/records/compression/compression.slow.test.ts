@@ -1,26 +1,16 @@
 import { createContext, runInContext } from 'node:vm';
 import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
-import { compressGzip, decompressGzip } from '../../../../src/protocol/records/compression/gzip';
-import {
-  compressLz4,
-  decompressLz4,
-  loadLz4Provider,
-} from '../../../../src/protocol/records/compression/lz4';
-import { lz4BlockSize } from '../../../../src/protocol/records/compression/lz4-block';
+import * as independentLz4 from 'lz4-napi';
+import { compress, decompress } from '../../../../src/protocol/records/compression/compression';
+import { decompressGzip } from '../../../../src/protocol/records/compression/gzip';
+import { compressLz4, decompressLz4 } from '../../../../src/protocol/records/compression/lz4';
 import {
   compressSnappy,
   decompressSnappy,
-  loadSnappyProvider,
 } from '../../../../src/protocol/records/compression/snappy';
 import { xxhash32 } from '../../../../src/protocol/records/compression/xxhash32';
-import {
-  compressZstd,
-  decompressZstd,
-  loadZstdProvider,
-  prepareZstd,
-  prepareZstdWasm,
-} from '../../../../src/protocol/records/compression/zstd';
+import { compressZstd, decompressZstd } from '../../../../src/protocol/records/compression/zstd';
 import {
   CorruptRecordError,
   DecompressionLimitError,
@@ -38,53 +28,24 @@ interface Codec {
 const LIMIT = 1 << 20;
 const MEGABYTE_OF_ZEROS = Buffer.alloc(1 << 20);
 
-const gzip: Codec = {
-  name: 'gzip',
-  compress: compressGzip,
-  decompress: decompressGzip,
-  levels: [-1, 1, 9],
-};
-
-const snappy = (['snappy', 'javascript'] as const).map((name): Codec => {
-  const provider = loadSnappyProvider(name);
-  return {
-    name: `snappy by ${name}`,
-    compress: (bytes) => compressSnappy(bytes, provider),
-    decompress: (bytes, limitBytes) => decompressSnappy(bytes, limitBytes, provider),
-    levels: [],
-  };
+const describeCodec = (name: Parameters<typeof compress>[0], levels: number[]): Codec => ({
+  name,
+  compress: (bytes, level) => compress(name, bytes, level),
+  decompress: (bytes, limitBytes) => decompress(name, bytes, limitBytes),
+  levels,
 });
+const countTo = (last: number) => Array.from({ length: last }, (_, index) => index + 1);
 
-const lz4 = (['lz4-napi', 'javascript'] as const).map((name): Codec => {
-  const provider = loadLz4Provider(name);
-  return {
-    name: `lz4 by ${name}`,
-    compress: (bytes, level) => compressLz4(bytes, level, provider),
-    decompress: (bytes, limitBytes) => decompressLz4(bytes, limitBytes, provider),
-    levels: [1, 3, 9, 17],
-  };
-});
+const EVENTS = Buffer.from(
+  countTo(6000)
+    .map((id) => `{"id":${(id * id) % 9973}}`)
+    .join(),
+);
 
-// WebAssembly is only prepared before the tests run, so look up the provider in the tests.
-const zstdNames = ['node', '@toondepauw/node-zstd', '@bokuweb/zstd-wasm'] as const;
-const zstd = zstdNames
-  .filter((name) => name === '@bokuweb/zstd-wasm' || loadZstdProvider(name) !== undefined)
-  .map(
-    (name): Codec => ({
-      name: `zstd by ${name}`,
-      compress: (bytes, level) => compressZstd(bytes, level, loadZstdProvider(name)),
-      decompress: (bytes, limit) => decompressZstd(bytes, limit, loadZstdProvider(name)),
-      levels: [-5, 1, 3, 19],
-    }),
-  );
-
-const families = { gzip: [gzip], snappy, lz4, zstd };
-const codecs: Codec[] = Object.values(families).flat();
-
-beforeAll(async () => {
-  await prepareZstd();
-  await prepareZstdWasm();
-});
+const gzip = describeCodec('gzip', [-1, 1, 9]);
+const snappy = describeCodec('snappy', []);
+const lz4 = describeCodec('lz4', countTo(17));
+const zstd = describeCodec('zstd', [-131072, -5, 0, ...countTo(22)]);
 
 /** Runs, repetitions and random bytes, so that every type of sequence occurs. */
 const anyContent = fc
@@ -100,15 +61,7 @@ const anyContent = fc
   )
   .map((parts) => Buffer.concat(parts));
 
-test('all providers in package.json work on this machine', () => {
-  expect(snappy).toHaveLength(2);
-  expect(loadSnappyProvider('snappy')).toBeDefined();
-  expect(loadLz4Provider('lz4-napi')).toBeDefined();
-  expect(loadZstdProvider('@toondepauw/node-zstd')).toBeDefined();
-  expect(loadZstdProvider('@bokuweb/zstd-wasm')).toBeDefined();
-});
-
-describe.each(codecs)('$name', (codec) => {
+describe.each([gzip, snappy, lz4, zstd])('$name', (codec) => {
   test('restores the compressed data', () => {
     fc.assert(
       fc.property(anyContent, (content) => {
@@ -169,41 +122,21 @@ describe.each(codecs)('$name', (codec) => {
     for (let end = 0; end < compressed.length - 3; end++) {
       const cut = outcome(codec, compressed.subarray(0, end));
       // A framed snappy stream can end after any block.
-      const isWhole = codec.name.startsWith('snappy') && end >= 16 && end < 20;
+      const isWhole = codec === snappy && end >= 16 && end < 20;
       expect(cut instanceof CorruptRecordError).toBe(!isWhole);
     }
   });
 });
 
-describe.each(Object.entries(families))('all providers of %s', (_, members) => {
-  test('can read the data of all others', () => {
+describe('lz4 and an independent implementation', () => {
+  test("read each other's frames", () => {
     fc.assert(
-      fc.property(anyContent, (content) => {
-        for (const writer of members) {
-          const compressed = writer.compress(content);
-          for (const reader of members) {
-            expect(reader.decompress(compressed, LIMIT).equals(content)).toBe(true);
-          }
-        }
+      fc.property(anyContent, fc.constantFrom(...lz4.levels), (content, level) => {
+        const ours = lz4.compress(content, level);
+        expect(independentLz4.decompressFrameSync(ours).equals(content)).toBe(true);
+        const theirs = independentLz4.compressFrameSync(content);
+        expect(lz4.decompress(theirs, LIMIT).equals(content)).toBe(true);
       }),
-      { numRuns: 30 },
-    );
-  });
-
-  test('return the same result for modified data', () => {
-    const change = fc.tuple(fc.nat(), fc.nat({ max: 255 }));
-    fc.assert(
-      fc.property(anyContent, change, fc.nat(), (content, [at, byte], writer) => {
-        const compressed = (members[writer % members.length] as Codec).compress(content);
-        compressed[at % compressed.length] = byte;
-        const [first, ...others] = members.map((member) => outcome(member, compressed));
-        for (const other of others) {
-          if (first instanceof Buffer && other instanceof Buffer)
-            expect(other.equals(first)).toBe(true);
-          else expect(other instanceof Buffer).toBe(first instanceof Buffer);
-        }
-      }),
-      { numRuns: 150 },
     );
   });
 });
@@ -235,12 +168,11 @@ describe('gzip', () => {
 });
 
 describe('snappy', () => {
-  const raw = (
-    loadSnappyProvider('snappy') as NonNullable<ReturnType<typeof loadSnappyProvider>>
-  ).compress(Buffer.from('raw '.repeat(9)));
+  // The size, a literal of four bytes, and a copy of 32 bytes.
+  const raw = Buffer.from([36, 3 << 2, ...Buffer.from('raw '), (31 << 2) | 2, 4, 0]);
 
-  test.each(snappy)('without framing can be read ($name)', (codec) => {
-    expect(codec.decompress(raw, LIMIT).toString()).toBe('raw '.repeat(9));
+  test('without framing can be read', () => {
+    expect(snappy.decompress(raw, LIMIT).toString()).toBe('raw '.repeat(9));
   });
 
   test('can consist of two framed streams', () => {
@@ -251,18 +183,20 @@ describe('snappy', () => {
     expect(decompressSnappy(streams, LIMIT).toString()).toBe('one two');
   });
 
-  test.each(snappy)('with an impossible size is rejected ($name)', (codec) => {
+  test('with an impossible size is rejected', () => {
     const claim = Buffer.from([0xff, 0xff, 0xff, 0x7f, 0x00, 0x41]);
-    expect(() => codec.decompress(claim, 1e9)).toThrow(CorruptRecordError);
+    expect(() => snappy.decompress(claim, 1e9)).toThrow(CorruptRecordError);
   });
 
-  test.each(snappy)('that is shorter than its size is rejected ($name)', (codec) => {
+  test('that is shorter than its size is rejected', () => {
     // The size is two, but there is only one literal.
-    expect(() => codec.decompress(Buffer.from([2, 0x00, 0x41]), LIMIT)).toThrow(CorruptRecordError);
-    expect(codec.decompress(Buffer.from([1, 0x00, 0x41]), LIMIT).toString()).toBe('A');
+    expect(() => snappy.decompress(Buffer.from([2, 0x00, 0x41]), LIMIT)).toThrow(
+      CorruptRecordError,
+    );
+    expect(snappy.decompress(Buffer.from([1, 0x00, 0x41]), LIMIT).toString()).toBe('A');
   });
 
-  test.each(snappy)('can contain all types of elements ($name)', (codec) => {
+  test('can contain all types of elements', () => {
     // A literal "abcd", copies with offsets of one, two and four bytes, a long literal.
     const long = Buffer.alloc(70, 0x78);
     const block = Buffer.concat([
@@ -275,7 +209,7 @@ describe('snappy', () => {
       Buffer.from([60 << 2, 69]),
       long,
     ]);
-    expect(codec.decompress(block, LIMIT).toString()).toBe(`abcdabcdcdccccc${long}`);
+    expect(snappy.decompress(block, LIMIT).toString()).toBe(`abcdabcdcdccccc${long}`);
   });
 });
 
@@ -308,19 +242,16 @@ describe('lz4', () => {
     return sum;
   };
 
-  test.each(lz4)(
-    'can have a content size and a content checksum, which are not verified ($name)',
-    (codec) => {
-      const whole = reframed(0x6c, { size: Buffer.alloc(8, 9), contentSum: Buffer.alloc(4, 9) });
-      expect(codec.decompress(whole, LIMIT).equals(content)).toBe(true);
-    },
-  );
+  test('can have a content size and a content checksum, which are not verified', () => {
+    const whole = reframed(0x6c, { size: Buffer.alloc(8, 9), contentSum: Buffer.alloc(4, 9) });
+    expect(lz4.decompress(whole, LIMIT).equals(content)).toBe(true);
+  });
 
-  test.each(lz4)('with a wrong block checksum is rejected ($name)', (codec) => {
+  test('with a wrong block checksum is rejected', () => {
     const right = reframed(0x70, { blockSum: blockSum() });
-    expect(codec.decompress(right, LIMIT).equals(content)).toBe(true);
+    expect(lz4.decompress(right, LIMIT).equals(content)).toBe(true);
     const wrong = reframed(0x70, { blockSum: Buffer.alloc(4) });
-    expect(() => codec.decompress(wrong, LIMIT)).toThrow('checksum');
+    expect(() => lz4.decompress(wrong, LIMIT)).toThrow('checksum');
   });
 
   test('with linked blocks is rejected, as in Kafka', () => {
@@ -340,32 +271,16 @@ describe('lz4', () => {
   });
 
   test('is smaller with higher levels', () => {
-    const text = Buffer.from(
-      Array.from({ length: 60_000 }, (_, i) => 97 + (((i * i * 31) % 257) & 15)),
-    );
-    const sizes = [1, 5, 17].map((level) => compressLz4(text, level).length);
+    const sizes = [1, 5, 17].map((level) => compressLz4(EVENTS, level).length);
     expect(sizes).toEqual([...sizes].sort((one, other) => other - one));
-    expect(sizes[2]).toBeLessThan(compressLz4(text).length);
+    expect(sizes[2]).toBeLessThan(compressLz4(EVENTS).length);
   });
 
   test('stores incompressible data unchanged', () => {
     const noise = Buffer.from(
       Array.from({ length: 70_000 }, (_, i) => Math.imul(i, 0x9e3779b1) >>> 23),
     );
-    for (const codec of lz4) {
-      expect(codec.compress(noise).length).toBeLessThanOrEqual(noise.length + 7 + 8 + 4);
-    }
-  });
-
-  test('has a decompressed size that is known before decompression', () => {
-    fc.assert(
-      fc.property(anyContent, (bytes) => {
-        const part = bytes.subarray(0, 65536);
-        const provider = loadLz4Provider('javascript');
-        const block = provider?.compress(part) ?? Buffer.alloc(0);
-        if (part.length > 0) expect(lz4BlockSize(block, 0, block.length)).toBe(part.length);
-      }),
-    );
+    expect(lz4.compress(noise).length).toBeLessThanOrEqual(noise.length + 7 + 8 + 4);
   });
 });
 
@@ -391,50 +306,48 @@ describe('zstd', () => {
     return Buffer.concat([Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0x00, 0x58]), ...blocks]);
   }
 
-  test.each(zstd)('can consist of several frames, including skippable ones ($name)', (codec) => {
+  test('can consist of several frames, including skippable ones', () => {
     const skippable = Buffer.from([0x5a, 0x2a, 0x4d, 0x18, 2, 0, 0, 0, 9, 9]);
     const frames = [
-      codec.compress(Buffer.from('one ')),
+      zstd.compress(Buffer.from('one ')),
       skippable,
-      codec.compress(Buffer.from('two')),
+      zstd.compress(Buffer.from('two')),
     ];
-    expect(codec.decompress(Buffer.concat(frames), LIMIT).toString()).toBe('one two');
-    expect(() => codec.decompress(Buffer.concat(frames), 6)).toThrow(DecompressionLimitError);
+    expect(zstd.decompress(Buffer.concat(frames), LIMIT).toString()).toBe('one two');
+    expect(() => zstd.decompress(Buffer.concat(frames), 6)).toThrow(DecompressionLimitError);
   });
 
-  test.each(zstd)(
-    'with a compression ratio of 32,768 is rejected before it allocates memory ($name)',
-    (codec) => {
-      const bomb = runs(8000);
-      expect(bomb.length).toBeLessThan(33_000);
-      expect(() => codec.decompress(bomb, LIMIT)).toThrow(DecompressionLimitError);
-      expect(codec.decompress(runs(3), LIMIT).equals(Buffer.alloc(3 * 131072, 0x41))).toBe(true);
-    },
-  );
+  test('with a compression ratio of 32,768 is rejected before it allocates memory', () => {
+    const bomb = runs(8000);
+    expect(bomb.length).toBeLessThan(33_000);
+    expect(() => zstd.decompress(bomb, LIMIT)).toThrow(DecompressionLimitError);
+    expect(zstd.decompress(runs(3), LIMIT).equals(Buffer.alloc(3 * 131072, 0x41))).toBe(true);
+  });
 
-  test.each(zstd)('with a size above the limit is rejected ($name)', (codec) => {
+  test('with a size above the limit is rejected', () => {
     const claim = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0xe0, 0, 0, 0, 0, 1, 0, 0, 0, 1, 0, 0]);
-    expect(() => codec.decompress(claim, LIMIT)).toThrow(DecompressionLimitError);
+    expect(() => zstd.decompress(claim, LIMIT)).toThrow(DecompressionLimitError);
   });
 
-  test.each(zstd)(
-    'whose content does not have the size in the header is rejected ($name)',
-    (codec) => {
-      // A single segment with size five, but only one raw block of three bytes.
-      const frame = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0x20, 5, (3 << 3) | 1, 0, 0, 1, 2, 3]);
-      expect(() => codec.decompress(frame, LIMIT)).toThrow(CorruptRecordError);
-      frame[5] = 3;
-      expect([...codec.decompress(frame, LIMIT)]).toEqual([1, 2, 3]);
-    },
-  );
+  test('whose content does not have the size in the header is rejected', () => {
+    // A single segment with size five, but only one raw block of three bytes.
+    const frame = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0x20, 5, (3 << 3) | 1, 0, 0, 1, 2, 3]);
+    expect(() => zstd.decompress(frame, LIMIT)).toThrow(CorruptRecordError);
+    frame[5] = 3;
+    expect([...zstd.decompress(frame, LIMIT)]).toEqual([1, 2, 3]);
+  });
 
-  test.each(zstd)('with many small blocks can use the whole limit ($name)', (codec) => {
+  test('with many small blocks can use the whole limit', () => {
     // Many small blocks, as from a writer that often flushes. Their structure alone would allow 128
     // KiB for each.
     const content = Buffer.concat(
-      Array.from({ length: 20 }, (_, i) => codec.compress(Buffer.from(`${i} `.repeat(99)))),
+      Array.from({ length: 20 }, (_, i) => zstd.compress(Buffer.from(`${i} `.repeat(99)))),
     );
-    expect(codec.decompress(content, 100_000).length).toBeLessThan(10_000);
+    expect(zstd.decompress(content, 100_000).length).toBeLessThan(10_000);
+  });
+
+  test('is smaller with higher levels', () => {
+    expect(compressZstd(EVENTS, 22).length).toBeLessThan(compressZstd(EVENTS, 1).length);
   });
 
   test('followed by other bytes is rejected', () => {
