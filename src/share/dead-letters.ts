@@ -3,7 +3,10 @@ import type { Offset } from '../base/ids';
 import * as batch from '../protocol/records/batch';
 import { walkBatches } from '../protocol/records/batches';
 import { buildBatch, type RecordIn } from '../protocol/records/builder';
-import { CorruptRecordError } from '../protocol/records/corrupt-record-error';
+import {
+  CodecUnavailableError,
+  CorruptRecordError,
+} from '../protocol/records/corrupt-record-error';
 import { type BatchRecord, readRecords } from '../protocol/records/record';
 import type { DeadLetterRange } from './persister';
 
@@ -123,8 +126,11 @@ function originalsIn(source: Uint8Array, { maxBytes }: DeadLetterBatchInput) {
           current = next.value;
         }
       } catch (error) {
-        // The batch is corrupt or decompresses beyond the limit. The caller reports that.
-        if (!(error instanceof CorruptRecordError)) throw error;
+        // The batch is corrupt, exceeds the limit or needs a missing codec.
+        // The caller reports that.
+        const isUnreadable =
+          error instanceof CorruptRecordError || error instanceof CodecUnavailableError;
+        if (!isUnreadable) throw error;
       }
       return current?.offset === offset ? current : undefined;
     },

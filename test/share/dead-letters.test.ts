@@ -4,6 +4,7 @@ import { buildTransactionMarker } from '../../src/protocol/records/control';
 import { readAllRecords } from '../../src/protocol/records/record';
 import { buildDeadLetterBatch } from '../../src/share/dead-letters';
 
+const COMMON_INPUT = { groupId: 'g', topic: 't', partition: 3, timestamp: 99 };
 const headers = [{ key: 'own', value: 'header' }];
 const batchOf = (values: string[], options: BatchOptions = {}) =>
   buildBatch(
@@ -13,12 +14,9 @@ const batchOf = (values: string[], options: BatchOptions = {}) =>
 
 function lettersOf(offsets: number[], source?: Buffer[], maxBytes = 1_000_000) {
   const { batch, count, missingCopies } = buildDeadLetterBatch({
-    groupId: 'g',
-    topic: 't',
-    partition: 3,
+    ...COMMON_INPUT,
     records: offsets.map((offset) => ({ offset, deliveryCount: 2, cause: 'rejected' })),
     source: source && Buffer.concat(source),
-    timestamp: 99,
     maxBytes,
   });
   const letters = readAllRecords(batch);
@@ -75,4 +73,19 @@ test('a batch is not decompressed beyond max.message.bytes', () => {
     batchOf(['c'], { baseOffset: 3 }),
   ];
   expect(lettersOf([0, 1, 3], source, 10_000).values).toEqual([undefined, undefined, 'c']);
+});
+
+test('a copy is left out if its codec is not available', () => {
+  const source = batchOf(['a'], { compression: 'lz4' });
+  const missing = jest.replaceProperty(globalThis as { WebAssembly?: unknown }, 'WebAssembly', 0);
+  try {
+    jest.isolateModules(() => {
+      const { buildDeadLetterBatch: build } = require('../../src/share/dead-letters');
+      const records = [{ offset: 0, deliveryCount: 2, cause: 'rejected' }];
+      const built = build({ ...COMMON_INPUT, records, source, maxBytes: 1000 });
+      expect(built).toMatchObject({ count: 1, missingCopies: 1 });
+    });
+  } finally {
+    missing.restore();
+  }
 });

@@ -8,7 +8,10 @@ import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Clock, Logger } from '../../platform/platform';
 import { ApiError, type ErrorCode, Errors, MalformedFrameError } from '../../protocol/errors';
-import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
+import {
+  CodecUnavailableError,
+  CorruptRecordError,
+} from '../../protocol/records/corrupt-record-error';
 import type { Partition } from '../../replication/partition/partition';
 import { Change } from '../../replication/purgatory';
 import type { ReplicaManager } from '../../replication/replica-manager';
@@ -245,6 +248,7 @@ export class CoordinatorRuntime<
       error instanceof StorageError ||
       error instanceof CorruptLogError ||
       error instanceof CorruptRecordError ||
+      error instanceof CodecUnavailableError ||
       error instanceof MalformedFrameError;
     const log = `${partition.topic}-${partition.index}`;
     if (!isUnreadable) failed(error);

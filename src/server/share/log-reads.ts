@@ -6,7 +6,10 @@ import type { Clock, Offload } from '../../platform/platform';
 import { WorkerLostError } from '../../platform/workers/worker-lost-error';
 import { Errors } from '../../protocol/errors';
 import { isTransactional, magic, producerId } from '../../protocol/records/batch';
-import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
+import {
+  CodecUnavailableError,
+  CorruptRecordError,
+} from '../../protocol/records/corrupt-record-error';
 import type { Partition } from '../../replication/partition/partition';
 import { ok, type Result, rejected } from '../../replication/partition/reads';
 import type { LogSpan } from '../../share/share-partition';
@@ -120,6 +123,9 @@ export async function chooseStartOffset(
     const record = await offload.run(findRecordTask, found.value.unfinished);
     return ok(typeof record === 'object' ? record.offset : unsearched);
   } catch (error) {
+    if (error instanceof CodecUnavailableError) {
+      return rejected(Errors.UNSUPPORTED_COMPRESSION_TYPE, error.message);
+    }
     if (!(error instanceof CorruptRecordError || error instanceof WorkerLostError)) throw error;
     // If the batch is known, the group starts with its first record and so misses none.
     return unsearched === undefined ? rejected(Errors.CORRUPT_MESSAGE, '') : ok(unsearched);

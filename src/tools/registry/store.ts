@@ -13,7 +13,6 @@ import { clientWallMs, type Platform } from '../../platform/platform';
 import { Fetch } from '../../protocol/apis/fetch';
 import { Produce } from '../../protocol/apis/produce';
 import { ApiError, Errors } from '../../protocol/errors';
-import * as batch from '../../protocol/records/batch';
 import { batchPositions } from '../../protocol/records/batches';
 import { NO_BYTES } from '../../protocol/schema';
 import {
