@@ -192,7 +192,11 @@ module.exports = {
       severity: 'error',
       from: {
         path: '^src/',
-        pathNot: '^src/(platform|tools/http|testing/runners|cli)/',
+        pathNot: [
+          '^src/(platform|tools/http|testing/runners|cli)/',
+          // This file reads only its own code, which `require` cannot load.
+          '^src/protocol/records/compression/wasm-codecs\\.ts$',
+        ],
       },
       to: {
         dependencyTypes: ['core'],

@@ -15,10 +15,7 @@ const modules = resolve(__dirname, '../node_modules');
 /** For each add-on, the crates that it uses according to its sources, but that leave no path. */
 const WITHOUT_PATH = {
   '@node-rs/crc32': ['crc32fast', 'mimalloc-safe'],
-  '@toondepauw/node-zstd': ['zstd@=0.13.3'],
   'ffi-rs': ['libc'],
-  'lz4-napi': ['mimalloc-safe', 'serde_json'],
-  snappy: ['mimalloc-safe'],
 };
 /** The builds for the systems that have an archive. */
 const SHIPPED = /-(linux-(x64|arm64)-gnu|darwin-(x64|arm64)|win32-x64-msvc)$/;
@@ -28,7 +25,6 @@ const APACHE = 'Licensed under the Apache License 2.0, whose text is in the file
 const C_LICENSES = {
   'libffi-sys': 'libffi/LICENSE',
   'libmimalloc-sys2': 'c_src/mimalloc/LICENSE',
-  'zstd-sys': 'zstd/LICENSE',
 };
 /** These crates have the MIT license, but only their repositories have the file. */
 const NAPI = 'Copyright (c) 2020 LongYinan\nCopyright (c) 2018 GitHub';

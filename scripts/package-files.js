@@ -12,14 +12,19 @@ const { thirdPartyLicenses } = require('./package-licenses');
 const root = resolve(__dirname, '..');
 
 /** These only make ottla faster. Each loads a second package, which is built for one system. */
-const ADD_ONS = ['@node-rs/crc32', '@toondepauw/node-zstd', 'ffi-rs', 'lz4-napi', 'snappy'];
+const ADD_ONS = ['@node-rs/crc32', 'ffi-rs'];
 const THIS_SYSTEM = `${process.platform}-${process.arch}`;
 const ALL_SYSTEMS = ['darwin', 'linux', 'win32'].flatMap((name) => [
   `${name}-arm64`,
   `${name}-x64`,
 ]);
-/** Files that packages read without `require`. */
-const ASSETS = ['@bokuweb/zstd-wasm/dist/common/zstd.wasm', 'yargs/locales/en.json'];
+/** ottla resolves the index.js of a codec, without loading it, to find the module beside it. */
+const CODEC_FILES = ['lz4', 'snappy', 'zstd'].flatMap((codec) => [
+  `compress-utils/dist/algorithms/${codec}/index.js`,
+  `compress-utils/dist/algorithms/${codec}/${codec}.wasm`,
+]);
+/** Files that ottla or a package reads without `require`. */
+const ASSETS = [...CODEC_FILES, 'yargs/locales/en.json'];
 
 const exists = (path) => fs.existsSync(join(root, path));
 const filesIn = (dir) => fs.readdirSync(join(root, dir)).map((name) => `${dir}/${name}`);

@@ -34,13 +34,6 @@ const firstComment = (code) => code.match(/(^\/\/.*\n)+/m)[0].replace(/^\/\/ ?/g
  * package only names a standard license, the terms come from another package that has them.
  */
 const WITHOUT_FILE = {
-  '@bokuweb/zstd-wasm': (read) => [
-    from(/^## License/m, read('@bokuweb/zstd-wasm/README.md')),
-    'The glue code: Copyright (c) bokuweb',
-    mitTerms(),
-    'Zstandard: Copyright (c) Meta Platforms, Inc. and affiliates. All rights reserved.',
-    from(/Redistribution and use/, read('secure-json-parse/LICENSE')),
-  ],
   '@bufbuild/protobuf': (read) => [
     firstComment(read('@bufbuild/protobuf/dist/esm/index.js')),
     'The full text of the Apache License is in the file LICENSE.',
@@ -65,7 +58,7 @@ function thirdPartyLicenses(root, paths) {
     const { name, os } = manifestOf(dir);
     const files = readdirSync(join(root, dir)).sort();
     const licenses = files.filter((file) => /^(licen[sc]e|copying)/i.test(file));
-    const notices = files.filter((file) => /^notice/i.test(file));
+    const notices = files.filter((file) => /^(third.party.)?notice/i.test(file));
     if (licenses.length > 0) return [...licenses, ...notices].map((file) => read(dir, file));
     if (name in WITHOUT_FILE) return WITHOUT_FILE[name]((path) => read('node_modules', path));
     // The build of an add-on for one system has the license of the package that loads it.

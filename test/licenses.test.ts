@@ -6,6 +6,8 @@ import { dirname, join } from 'node:path';
 const { thirdPartyLicenses } = require('../scripts/package-licenses');
 const { dependencies } = require('../package.json');
 
+const ADD_ON = '@node-rs/crc32';
+
 const licensed = (name: string, version = '1.0.0') => ({
   [`node_modules/${name}/package.json`]: JSON.stringify({ name, version }),
   [`node_modules/${name}/LICENSE`]: `The terms of ${name}.`,
@@ -31,8 +33,13 @@ function licensesOf(files: Record<string, string>): string {
 }
 
 test('the licenses of linked libraries are included only with an add-on', () => {
-  expect(licensesOf(addOn('snappy', dependencies.snappy, 'snap'))).toContain('mimalloc');
+  expect(licensesOf(addOn(ADD_ON, dependencies[ADD_ON], 'crc32c'))).toContain('mimalloc');
   expect(licensesOf(licensed('plain'))).not.toContain('mimalloc');
+});
+
+test.each(['NOTICE', 'THIRD_PARTY_NOTICES.md'])('the file %s of a package is included', (name) => {
+  const files = { ...licensed('plain'), [`node_modules/plain/${name}`]: 'The terms of a library.' };
+  expect(licensesOf(files)).toContain('The terms of a library.');
 });
 
 test.each([
@@ -41,9 +48,9 @@ test.each([
     { 'node_modules/bare/package.json': '{}' },
     'bare has no license',
   ],
-  ['a new add-on', addOn('fast', '1.0.0', 'snap'), 'lacks fast 1.0.0'],
-  ['an updated add-on', addOn('snappy', '99.0.0', 'snap'), 'lacks snappy 99.0.0'],
-  ['an unknown crate', addOn('snappy', dependencies.snappy, 'new-crate'), 'lacks new-crate'],
+  ['a new add-on', addOn('fast', '1.0.0', 'crc32c'), 'lacks fast 1.0.0'],
+  ['an updated add-on', addOn(ADD_ON, '99.0.0', 'crc32c'), `lacks ${ADD_ON} 99.0.0`],
+  ['an unknown crate', addOn(ADD_ON, dependencies[ADD_ON], 'new-crate'), 'lacks new-crate'],
 ])('%s fails the build', (_name, files, message) => {
   expect(() => licensesOf(files)).toThrow(message);
 });

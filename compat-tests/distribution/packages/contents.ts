@@ -34,6 +34,7 @@ function checkVersionAndLicenses(dir: string): void {
     (name) => !RegExp(`^${name}( \\d.*)?$`, 'm').test(licenses),
   );
   deepEqual(missing, []);
+  match(licenses, /^## Zstandard.*^## LZ4/ms);
   const unwanted = filesIn(dir).filter((path) => /\.(map|cache)$/.test(path));
   deepEqual(unwanted, []);
 }
@@ -137,12 +138,11 @@ export const parts = [
     unpacked('archive', 'the archive has the version, all licenses and add-ons', async (cwd) => {
       checkVersionAndLicenses(cwd);
       match(read(cwd, 'runtime/LICENSE'), /^Node\.js is licensed.*OpenSSL/s);
-      for (const library of ['libffi', 'mimalloc', 'zstd']) {
+      for (const library of ['libffi', 'mimalloc']) {
         ok(read(cwd, 'THIRD-PARTY-LICENSES.txt').includes(`${library}/LICENSE:`), library);
       }
       // ottla would silently use JavaScript instead of an add-on that does not load.
-      const script =
-        "['@node-rs/crc32', 'lz4-napi', 'snappy', 'ffi-rs'].map(require); process.version";
+      const script = "['@node-rs/crc32', 'ffi-rs'].map(require); process.version";
       const { stdout } = await runOrThrow(join(cwd, 'runtime/node'), ['-p', script], { cwd });
       ok(read(ROOT, 'packages/node.properties').includes(`\nversion=${stdout.slice(1)}`), stdout);
     }),
@@ -154,7 +154,6 @@ export const parts = [
       },
     },
     {
-      // Node.js 20 has no zstd, so it needs one more package.
       name: "ottla's files also work with the Node.js that runs this suite",
       async run() {
         await built('archive');

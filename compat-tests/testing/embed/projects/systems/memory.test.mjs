@@ -12,7 +12,7 @@ test('kafkajs writes to a broker in memory and reads from it', async (t) => {
   assert.equal((await remote.messages('orders')).length, 1);
 });
 
-test('every compression works, also where its native package does not load', async (t) => {
+test('every compression works', async (t) => {
   const codecs = ['gzip', 'snappy', 'lz4', 'zstd'];
   const broker = await startBroker({
     topics: codecs.map((topic) => ({ topic, settings: { 'compression.type': topic } })),
