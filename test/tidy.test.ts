@@ -107,10 +107,10 @@ describe('sources', () => {
 
   test('use private parts of Node.js only in one file', () => {
     const others = sourcesExcept('platform/node-internals.ts');
-    // This one belongs to Jest.
     expect(others.flatMap(privateUses)).toEqual([
       // WASI defines this export of a WebAssembly module. It is no part of Node.js.
       'src/protocol/records/compression/wasm-codecs.ts _initialize',
+      // This one belongs to Jest.
       'src/testing/runners/jest/state.ts getOwnPropertySymbols',
     ]);
   });
