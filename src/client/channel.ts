@@ -7,7 +7,7 @@ import { systemErrorCode } from '../base/system-error';
 import type { Clock, Link, Network, Timer, TlsSettings } from '../platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf, Versions } from '../protocol/api';
 import { ApiVersions } from '../protocol/apis';
-import { BufferPool, type BufferPoolOptions } from '../protocol/buffer-pool';
+import { BufferPool } from '../protocol/buffer-pool';
 import { decodeResponse, encodeBytes } from '../protocol/codec/codec';
 import { Reader } from '../protocol/codec/reader';
 import { Errors, errorName, MalformedFrameError } from '../protocol/errors';
@@ -30,9 +30,9 @@ export interface ChannelBuffers {
   readonly buffers: BufferPool;
 }
 
-export const channelBuffers = (options: BufferPoolOptions = {}): ChannelBuffers => ({
+export const channelBuffers = (): ChannelBuffers => ({
   shared: new SharedBuffer(),
-  buffers: new BufferPool(options),
+  buffers: new BufferPool(),
 });
 
 export interface ChannelOptions {

@@ -2,10 +2,12 @@
 import { invariant } from '../base/invariant';
 
 const MIN_BUFFER_BYTES = 1024;
-/** Larger buffers are not rounded up to a power of two and, by default, not kept for reuse. */
+/** Larger buffers are not rounded up to a power of two. */
 const LARGEST_ROUNDED_BYTES = 4 * 1024 * 1024;
 const LARGE_STEP_BYTES = 1024 * 1024;
-const KEPT_BYTES = 16 * 1024 * 1024;
+/** A new buffer causes page faults, which cost as much as the rest of a Produce request. */
+const LARGEST_KEPT_BYTES = 16 * 1024 * 1024;
+const KEPT_BYTES = 4 * LARGEST_KEPT_BYTES;
 
 /** Released buffers can be filled with this byte, to reveal code that still uses them. */
 export const OVERWRITTEN = 0xdb;
@@ -13,21 +15,17 @@ export const OVERWRITTEN = 0xdb;
 export interface BufferPoolOptions {
   /** Overwrites released buffers; for tests and simulation. */
   readonly overwrites?: boolean;
-  /** Buffers above this size are not kept for reuse; default 4 MiB. */
-  readonly largestKeptBytes?: number;
 }
 
 /** All connections of a node share one pool. `allocatedBytes` is their total memory use. */
 export class BufferPool {
   readonly overwrites: boolean;
-  readonly #largestKeptBytes: number;
   #allocatedBytes = 0;
   #freeBytes = 0;
   readonly #free = new Map<number, Buffer[]>();
 
   constructor(options: BufferPoolOptions = {}) {
     this.overwrites = options.overwrites === true;
-    this.#largestKeptBytes = options.largestKeptBytes ?? LARGEST_ROUNDED_BYTES;
   }
 
   /** Total size of the buffers that are in use. */
@@ -50,7 +48,7 @@ export class BufferPool {
     this.#allocatedBytes -= buffer.length;
     invariant(this.#allocatedBytes >= 0, 'a buffer was released twice');
     // A large buffer stays as it is, because `keepRecords` does not copy records out of it.
-    if (buffer.length > this.#largestKeptBytes) return;
+    if (buffer.length > LARGEST_KEPT_BYTES) return;
     if (this.overwrites) buffer.fill(OVERWRITTEN);
     this.#freeBytes += buffer.length;
     const free = this.#free.get(buffer.length);
@@ -78,7 +76,7 @@ export class BufferPool {
  * pool is never overwritten, so its records need no copy, which would delay other clients.
  */
 export const keepRecords = (records: Buffer): Buffer =>
-  records.buffer.byteLength > LARGEST_ROUNDED_BYTES ? records : Buffer.from(records);
+  records.buffer.byteLength > LARGEST_KEPT_BYTES ? records : Buffer.from(records);
 
 function capacityFor(bytes: number): number {
   if (bytes > LARGEST_ROUNDED_BYTES) return Math.ceil(bytes / LARGE_STEP_BYTES) * LARGE_STEP_BYTES;

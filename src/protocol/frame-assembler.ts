@@ -21,6 +21,8 @@ export const READ_BYTES = 256 * 1024;
 const LENGTH_BYTES = 4;
 /** How many times larger than the received bytes a pooled buffer may be. */
 const GROWTH = 4;
+/** The same for the buffer that holds the whole frame, because it saves all further copies. */
+const FINAL_GROWTH = 16;
 /** Copying this much takes a few milliseconds. */
 const SHORT_COPY_BYTES = 4 * 1024 * 1024;
 
@@ -264,8 +266,8 @@ export class FrameAssembler {
  * the memory of such a large buffer only when it is written.
  */
 function grown(receivedBytes: number, frameBytes: number): number {
-  if (receivedBytes >= SHORT_COPY_BYTES) return frameBytes;
-  return Math.min(GROWTH * receivedBytes, SHORT_COPY_BYTES, frameBytes);
+  if (receivedBytes >= Math.min(frameBytes / FINAL_GROWTH, SHORT_COPY_BYTES)) return frameBytes;
+  return Math.min(GROWTH * receivedBytes, SHORT_COPY_BYTES);
 }
 
 /** Copies a frame, so that it can be kept. */

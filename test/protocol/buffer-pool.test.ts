@@ -1,4 +1,4 @@
-import { BufferPool } from '../../src/protocol/buffer-pool';
+import { BufferPool, keepRecords } from '../../src/protocol/buffer-pool';
 
 const MIB = 1024 * 1024;
 
@@ -10,16 +10,17 @@ test('a released buffer is reused for the same size', () => {
   expect(pool.allocate(4000)).toBe(buffer);
 });
 
-test('large buffers are only kept up to the configured size', () => {
-  const usual = new BufferPool();
-  const large = usual.allocate(6 * MIB);
-  expect(large.length).toBe(6 * MIB);
-  usual.release(large);
-  expect(usual.allocate(6 * MIB)).not.toBe(large);
-  const keeping = new BufferPool({ largestKeptBytes: 8 * MIB });
-  const kept = keeping.allocate(6 * MIB);
-  keeping.release(kept);
-  expect(keeping.allocate(6 * MIB)).toBe(kept);
+test.each([
+  [5, true],
+  [16, true],
+  [17, false],
+])('kept records of %i MiB survive the release of their buffer (reused: %s)', (size, isReused) => {
+  const pool = new BufferPool({ overwrites: true });
+  const buffer = pool.allocate(size * MIB).fill(1);
+  const kept = keepRecords(buffer.subarray(0, 3));
+  pool.release(buffer);
+  expect([...kept]).toEqual([1, 1, 1]);
+  expect(pool.allocate(size * MIB) === buffer).toBe(isReused);
 });
 
 test('released buffers can be overwritten, to reveal code that still uses them', () => {

@@ -144,6 +144,12 @@ test('memory grows with the received bytes, and a frame is not copied after its 
   expect(harness.slabs.allocatedBytes).toBe(0);
 });
 
+test('a frame of a few MiB is not copied after its first MiB', () => {
+  const harness = new Harness();
+  harness.bring(framed(Buffer.alloc(5_000_000)).subarray(0, 1_100_000));
+  expect(harness.slabs.allocatedBytes).toBeGreaterThan(5_000_000);
+});
+
 test('buffers frames while delivery is paused, and then delivers them one by one', () => {
   const harness = new Harness();
   harness.wantsMore = () => false;
@@ -228,11 +234,11 @@ test('reuses buffers, but never for two connections at the same time', () => {
 
 test('reuses small buffers after large ones have filled the pool', () => {
   const slabs = new BufferPool();
-  const large = Array.from({ length: 20 }, () => slabs.allocate(1024 * 1024));
+  const large = Array.from({ length: 70 }, () => slabs.allocate(1024 * 1024));
   for (const buffer of large) slabs.release(buffer);
   const small = slabs.allocate(2000);
   slabs.release(small);
   expect(slabs.allocate(2000) === small).toBe(true);
   const reused = large.filter(() => large.includes(slabs.allocate(1024 * 1024)));
-  expect(reused.length).toBe(15);
+  expect(reused.length).toBe(63);
 });

@@ -10,7 +10,6 @@ import {
 } from '../../client/network-client';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Platform } from '../../platform/platform';
-import { MAX_REUSED_RESPONSE_BYTES } from '../../replication/fetching/leader-connection';
 import { nodeLogin } from '../../security/sasl/node-login';
 import { connectFailure } from '../../security/tls/handshake-failure';
 import type { NodeTls } from '../../security/tls/node-tls';
@@ -35,7 +34,7 @@ export class ClientFactory {
     private readonly tls: Pick<NodeTls, 'ofListener'>,
     private readonly image: () => MetadataImage,
   ) {
-    const buffers = channelBuffers({ largestKeptBytes: MAX_REUSED_RESPONSE_BYTES });
+    const buffers = channelBuffers();
     const { clock, network, random } = platform;
     this.#context = { clock, network, random, buffers };
   }

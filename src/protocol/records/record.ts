@@ -50,7 +50,7 @@ const INLINE_BATCH_BYTES = 2 * 1024 * 1024;
 /** gzip can take 100 ns for each byte that it reads, without writing anything. */
 const INLINE_GZIP_BYTES = 256 * 1024;
 /** A record takes 30 ns, but ten times as long if its timestamp needs 64 bits. */
-export const INLINE_RECORDS = 64 * 1024;
+const INLINE_RECORDS = 64 * 1024;
 
 /**
  * Whether the event loop may read the records of this batch, with INLINE_DECOMPRESSED_BYTES as the

@@ -30,7 +30,6 @@ import { MAX_MESSAGE_SET_BYTES, toRecordBatch } from './message-set';
 import {
   decompressedRecords,
   INLINE_DECOMPRESSED_BYTES,
-  INLINE_RECORDS,
   type RecordsBytes,
   recordLimitOf,
   recordsOf,
@@ -101,15 +100,17 @@ export interface OffloadedBatch {
 /**
  * `validateAppend` itself validates batches up to these sizes. Compressed ones then take about
  * 0.5 ms, from which on another core gains more than the messages between threads cost.
- * Uncompressed ones take less time than a copy for another thread, unless they are hostile.
+ * The checksum of an uncompressed one takes less time than a copy for another thread.
  */
 const INLINE_BATCH_BYTES: Readonly<Record<batch.CompressionType, number>> = {
-  none: 8 * 1024 * 1024,
+  none: Infinity,
   gzip: 32 * 1024,
   snappy: 96 * 1024,
   lz4: 64 * 1024,
   zstd: 32 * 1024,
 };
+/** See `WalkOptions`. This allows a quarter of a million records, which take about 15 ms. */
+const INLINE_WALK_COST = 1024 * 1024;
 /** `validateAppend` itself compresses this much, which takes 3 ms with gzip. */
 const INLINE_REBUILT_BYTES = 128 * 1024;
 /** Higher levels of zstd need many milliseconds even for a few bytes. */
@@ -181,8 +182,8 @@ function validate(
 ): ValidationOutcome | OffloadedBatch {
   if (batch.magic(records, 0) < 2) return validateMessageSet(records, settings, nowMs, isInline);
   const size = batch.sizeInBytes(records, 0);
-  if (isInline && isCostly(records, size) && size <= settings.maxMessageBytes)
-    return { outcome: 'offload' };
+  const isLarge = size > INLINE_BATCH_BYTES[batch.compression(records, 0) ?? 'none'];
+  if (isInline && isLarge && size <= settings.maxMessageBytes) return { outcome: 'offload' };
   const headerError = checkHeader(records, settings);
   if (headerError !== undefined) return headerError;
   const whole = size === records.length ? records : records.subarray(0, size);
@@ -197,7 +198,7 @@ function validate(
     if (isTooLarge && limitBytes < settings.maxDecompressedBytes) return { outcome: 'offload' };
     return rejectCompressed(error);
   }
-  const walk = checkRecords(whole, payload, settings, nowMs);
+  const walk = checkRecords(whole, payload, settings, nowMs, isInline);
   if ('outcome' in walk) return walk;
   const target = targetCompression(whole, settings);
   if (target === batch.compression(whole, 0) && walk.hasConsecutiveOffsets) {
@@ -211,11 +212,6 @@ function validate(
   if (isInline && isLong) return { outcome: 'offload' };
   const keptPayload = { ...payload, bytes: keepDecompressed(payload.bytes) };
   return rebuild(whole, keptPayload, walk, target, settings, nowMs);
-}
-
-function isCostly(records: Buffer, size: number): boolean {
-  const compression = batch.compression(records, 0) ?? 'none';
-  return size > INLINE_BATCH_BYTES[compression] || batch.recordCount(records, 0) > INLINE_RECORDS;
 }
 
 /** Converts the messages of an old producer to a batch, and validates that. */
@@ -300,13 +296,15 @@ function checkRecords(
   payload: RecordsBytes,
   settings: ValidationSettings,
   nowMs: WallMs,
-): Walk | RejectedBatch {
+  isInline: boolean,
+): Walk | RejectedBatch | OffloadedBatch {
   const isCreateTime = settings.timestampType === 'CreateTime';
-  let walk: Walk;
+  let walk: Walk | 'too costly';
   try {
     walk = walkRecords(whole, payload, {
       maxRecordBytes: recordLimitOf(whole, 0, settings.maxRecordBytes),
       requiresKeys: settings.isCompacted,
+      maxCost: isInline ? INLINE_WALK_COST : Infinity,
       timestampRange: isCreateTime
         ? {
             now: nowMs,
@@ -325,6 +323,7 @@ function checkRecords(
     if (!(error instanceof CorruptRecordError)) throw error;
     return reject(Errors.INVALID_RECORD, `The records are malformed: ${error.message}.`);
   }
+  if (walk === 'too costly') return { outcome: 'offload' };
   return rejectInvalidRecords(whole, walk, settings, nowMs) ?? walk;
 }
 

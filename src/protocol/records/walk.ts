@@ -16,6 +16,8 @@ export interface WalkOptions {
   /** The maximum size of a record, without its length field. */
   readonly maxRecordBytes: number;
   readonly requiresKeys: boolean;
+  /** Limits the time. A header costs 1, and a record the `recordCost` of its timestamps. */
+  readonly maxCost: number;
   /** `undefined` if timestamps are not checked. */
   readonly timestampRange: TimestampRange | undefined;
 }
@@ -44,7 +46,11 @@ export interface Walk {
  * Checks the decompressed records of the batch at the start of `whole`. Throws `CorruptRecordError`
  * unless their number is that in the header and they end exactly at the end of their bytes.
  */
-export function walkRecords(whole: Uint8Array, records: RecordsBytes, options: WalkOptions): Walk {
+export function walkRecords(
+  whole: Uint8Array,
+  records: RecordsBytes,
+  options: WalkOptions,
+): Walk | 'too costly' {
   const recordCount = batch.recordCount(whole, 0);
   const fast = FastTimestamps.for(whole, options.timestampRange);
   if (fast !== undefined) {
@@ -59,6 +65,8 @@ export function walkRecords(whole: Uint8Array, records: RecordsBytes, options: W
 
 /** Reads the timestamp of each record and tracks the maximum. */
 interface Timestamps {
+  /** How many times as long as a header a record takes. */
+  readonly recordCost: number;
   /** The greatest timestamp so far, and its record. */
   readonly greatest: number | bigint;
   readonly indexOfMax: number;
@@ -75,9 +83,11 @@ interface Timestamps {
 function walkWith(
   { bytes, start, end }: RecordsBytes,
   recordCount: number,
-  { requiresKeys, maxRecordBytes }: WalkOptions,
+  { requiresKeys, maxRecordBytes, maxCost }: WalkOptions,
   timestamps: Timestamps,
-): Walk | undefined {
+): Walk | 'too costly' | undefined {
+  let cost = recordCount * timestamps.recordCost;
+  if (cost > maxCost) return 'too costly';
   const withoutKey: number[] = [];
   const outOfRange: number[] = [];
   let hasConsecutiveOffsets = true;
@@ -95,7 +105,15 @@ function walkWith(
     // Zig-zag encoding sets the lowest bit of negative numbers. A negative length means null.
     if (requiresKeys && (bytes[at] as number) & 1) addIndex(withoutKey, index);
     else if (!timestamps.isInRange) addIndex(outOfRange, index);
-    at = skipHeaders(bytes, skipField(bytes, skipField(bytes, at)), recordEnd);
+    at = skipField(bytes, skipField(bytes, at));
+    if (bytes[at] === 0) {
+      at += 1;
+    } else {
+      const headerCount = readVarint(bytes, at);
+      cost += headerCount;
+      if (cost > maxCost) return 'too costly';
+      at = skipHeaders(bytes, cursor(), headerCount, recordEnd);
+    }
     // Positions only increase, so one check at the end detects fields that exceed their record.
     if (at !== recordEnd) throw new CorruptRecordError('wrong size of a record');
   }
@@ -121,10 +139,13 @@ function skipField(bytes: Uint8Array, position: number): number {
   return length > 0 ? cursor() + length : cursor();
 }
 
-function skipHeaders(bytes: Uint8Array, position: number, recordEnd: number): number {
-  if (bytes[position] === 0) return position + 1;
-  const count = readVarint(bytes, position);
-  let at = cursor();
+function skipHeaders(
+  bytes: Uint8Array,
+  position: number,
+  count: number,
+  recordEnd: number,
+): number {
+  let at = position;
   if (count < 0 || count > recordEnd - at) {
     throw new CorruptRecordError(`invalid header count ${count} in a record`);
   }
@@ -150,6 +171,7 @@ const isStamped = (whole: Uint8Array): boolean => batch.timestampType(whole, 0) 
 
 /** Reads timestamps as numbers. This works for all except those at the ends of the int64 range. */
 class FastTimestamps implements Timestamps {
+  readonly recordCost = 4;
   isInRange = true;
   indexOfMax = 0;
   greatest = batch.NO_TIMESTAMP;
@@ -193,6 +215,7 @@ class FastTimestamps implements Timestamps {
 
 /** Reads timestamps as Kafka does, as 64-bit integers that wrap around. */
 class ExactTimestamps implements Timestamps {
+  readonly recordCost = 16;
   isInRange = true;
   indexOfMax = 0;
   #greatest = BigInt(batch.NO_TIMESTAMP);

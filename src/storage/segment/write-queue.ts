@@ -6,7 +6,7 @@ import type { DiskFile } from '../../platform/platform';
 import { BufferPool } from '../../protocol/buffer-pool';
 
 /** The limits on queued bytes for all files together, and for the next write of one file. */
-const MAX_BYTES = 64 * 1024 * 1024;
+const MAX_BYTES = 32 * 1024 * 1024;
 const MAX_WRITE_BYTES = 16 * 1024 * 1024;
 
 /** `ottla.background.writes` */

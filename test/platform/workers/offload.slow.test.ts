@@ -21,6 +21,7 @@ const ENTRY = `
       for (const message of [{ 'watch:import': [] }, { error: 1 }, null]) parentPort.postMessage(message);
       return 'result';
     } },
+    { name: 'reverse', work: (bytes) => bytes.reverse() },
     { name: 'thread', work: () => threadId },
   ]);
 `;
@@ -70,8 +71,8 @@ describe.each([
   });
 });
 
-test('one thread runs all tasks, and is replaced after it was idle or died', async () => {
-  // An earlier task may have taken so long that a second thread has started.
+test('one thread runs consecutive tasks, and is replaced after it was idle or died', async () => {
+  // Concurrent tasks of earlier tests have started a second thread.
   await worker.close();
   const first = await worker.run(task('thread'), null);
   expect(await worker.run(task('thread'), null)).toBe(first);
@@ -94,6 +95,22 @@ test('a long task does not delay the tasks after it', async () => {
   Atomics.store(flag, 0, 1);
   Atomics.notify(flag, 0);
   await long;
+});
+
+test('concurrent tasks share exactly two threads', async () => {
+  const threads = await Promise.all([1, 2, 3, 4].map(() => worker.run(task('thread'), null)));
+  expect(new Set(threads).size).toBe(2);
+});
+
+test('the buffers in the transfer list move to the thread and back', async () => {
+  const reverse: OffloadTask<Uint8Array<ArrayBuffer>, Uint8Array> = {
+    name: 'reverse',
+    transferList: ({ buffer }) => [buffer],
+    work: (bytes) => bytes.reverse(),
+  };
+  const input = Uint8Array.of(1, 2, 3);
+  expect([...(await worker.run(reverse, input))]).toEqual([3, 2, 1]);
+  expect(input).toHaveLength(0);
 });
 
 test('no number of slow tasks takes the threads of the others', async () => {

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -16,7 +17,7 @@ import {
   validateAppend,
   validateAppendTask,
 } from '../../../src/protocol/records/validate';
-import { walkRecords } from '../../../src/protocol/records/walk';
+import { type Walk, walkRecords } from '../../../src/protocol/records/walk';
 import { anyCompression, anyProducer, anyRecords, contents, given, rewrite } from './support';
 
 fc.configureGlobal({ seed: 27 });
@@ -51,7 +52,7 @@ function validate(
   const all = { ...DEFAULTS, ...settings };
   const outcome = validateAppend(Buffer.from(records), all, NOW);
   if (outcome.outcome !== 'offload') return outcome;
-  const input = structuredClone({ records, settings: all, nowMs: NOW });
+  const input = structuredClone({ records: new Uint8Array(records), settings: all, nowMs: NOW });
   return receiveOffloaded(structuredClone(validateAppendTask.work(input)));
 }
 
@@ -443,10 +444,11 @@ describe('the walk over records', () => {
       { bytes: whole, start: batch.BATCH_OVERHEAD, end: size },
       {
         requiresKeys: true,
+        maxCost: Infinity,
         maxRecordBytes: Infinity,
         timestampRange: { now: NOW, beforeMaxMs: 1000n, afterMaxMs: LONG_MAX },
       },
-    );
+    ) as Walk;
 
   test('has the same result as reading the records one by one', () => {
     fc.assert(
@@ -493,6 +495,7 @@ describe('the walk over records', () => {
 });
 
 describe('validation', () => {
+  const noise = (outputLength: number) => createHash('shake128', { outputLength }).digest();
   const settings = { ...DEFAULTS, maxDecompressedBytes: 1 << 23 };
 
   test('runs in the worker if records decompress to more than 1 MiB', () => {
@@ -512,18 +515,37 @@ describe('validation', () => {
     expect(outcome.batch.length).toBe(61 + compressGzip(whole.subarray(61)).length);
   });
 
-  test('runs in the worker if the batch is large', () => {
-    const whole = buildBatch([{ timestamp: NOW, value: Buffer.alloc(1 << 21) }]);
-    const large = { ...settings, maxMessageBytes: 1 << 22 };
-    expect(validateAppend(Buffer.from(whole), large, NOW)).toEqual({ outcome: 'offload' });
-    expect(accepted(whole, large).batch.equals(whole)).toBe(true);
-    expect(validateAppend(Buffer.from(whole), settings, NOW).outcome).toBe('rejected');
+  test.each(['gzip', 'snappy', 'lz4', 'zstd'] as const)(
+    'runs in the worker for a large batch of %s',
+    (compression) => {
+      const batchOf = (bytes: number) =>
+        buildBatch([{ timestamp: NOW, value: noise(bytes) }], { compression });
+      expect(validateAppend(batchOf(20_000), settings, NOW).outcome).toBe('accepted');
+      const whole = batchOf(100_000);
+      expect(validateAppend(Buffer.from(whole), settings, NOW).outcome).toBe('offload');
+      expect(accepted(whole, settings).batch.equals(whole)).toBe(true);
+      expect(validateAppend(whole, { ...settings, maxMessageBytes: 99_999 }, NOW).outcome).toBe(
+        'rejected',
+      );
+    },
+  );
+
+  const large = { ...settings, maxMessageBytes: 1 << 25 };
+  const headers = new Array(1100).fill({ key: '', value: null });
+
+  test.each([
+    ['records', 270_000, { timestamp: NOW, value: null }],
+    ['records whose timestamps need 64 bits', 70_000, { timestamp: -(2n ** 60n), value: null }],
+    ['headers', 1000, { timestamp: NOW, value: null, headers }],
+  ])('runs in the worker for very many %s', (_name, count, record) => {
+    const whole = buildBatch(new Array(count).fill(record));
+    expect(validateAppend(Buffer.from(whole), large, NOW).outcome).toBe('offload');
+    expect(accepted(whole, large).recordCount).toBe(count);
   });
 
-  test('stays on the event loop for an uncompressed batch of normal size', () => {
-    const whole = buildBatch([{ timestamp: NOW, value: Buffer.alloc(1 << 20) }]);
-    const large = { ...settings, maxMessageBytes: 1 << 21 };
-    expect(validateAppend(Buffer.from(whole), large, NOW).outcome).toBe('accepted');
+  test('stays on the event loop for a large uncompressed batch of ordinary records', () => {
+    const whole = buildBatch(new Array(20_000).fill({ timestamp: NOW, value: Buffer.alloc(1000) }));
+    expect(validateAppend(whole, large, NOW).outcome).toBe('accepted');
   });
 });
 

@@ -102,6 +102,14 @@ describe('compressed batches', () => {
     expect(tasks.mostWaiting).toBe(1);
   });
 
+  test('a small batch does not overtake a large one for the same partition', async () => {
+    const batches = [zeros(1), zeros(2 * MIB), zeros(1), zeros(2 * MIB)];
+    const partitionData = batches.map((records) => ({ index: 0, records }));
+    const request = { acks: 1, timeoutMs: 1000, topicData: [{ name: 'a', partitionData }] };
+    const [topic] = (await node.ask(Produce, 9, request)).responses;
+    expect(topic?.partitionResponses.map(({ baseOffset }) => baseOffset)).toEqual([0, 1, 2, 3]);
+  });
+
   test('a search by timestamp continues after a large batch without a match', async () => {
     const records = [20, 5].map((timestamp) => ({ timestamp, value: Buffer.alloc(MIB) }));
     await produce([buildBatch(records, { compression: 'lz4' })]);

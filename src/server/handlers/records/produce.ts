@@ -71,7 +71,8 @@ interface AppendRules {
   readonly isAllAcks: boolean;
   /** Each partition's share of the invalid records that one response lists. */
   readonly maxRecordErrors: number;
-  readonly tasks: SerialQueue;
+  /** Created with the first batch that another thread validates. */
+  offloaded: { readonly tasks: SerialQueue; readonly partitions: Set<Partition> } | undefined;
   /** Undefined if the logs are on disk. */
   readonly memoryCheck: MemoryCheck | undefined;
 }
@@ -153,7 +154,7 @@ function appendAll(
   const rules: AppendRules = {
     isAllAcks: request.acks === ALL,
     maxRecordErrors: Math.ceil(MAX_RECORD_ERRORS / partitions.length),
-    tasks: new SerialQueue(),
+    offloaded: undefined,
     memoryCheck: memory && new MemoryCheck(memory, partitions, services),
   };
   const results = mapInTurns(
@@ -246,12 +247,17 @@ function append(
   }
   const settings = validationSettings(partition, services);
   const nowMs = services.clock.wallMs();
-  const outcome = validateAppend(records, settings, nowMs);
-  if (outcome.outcome !== 'offload') {
-    return appendValidated(partition, outcome, verification, rules, context, services);
+  // If a request repeats a partition, a small batch must not overtake a large one.
+  if (!rules.offloaded?.partitions.has(partition)) {
+    const outcome = validateAppend(records, settings, nowMs);
+    if (outcome.outcome !== 'offload') {
+      return appendValidated(partition, outcome, verification, rules, context, services);
+    }
   }
+  rules.offloaded ??= { tasks: new SerialQueue(), partitions: new Set() };
+  rules.offloaded.partitions.add(partition);
   const input = { records: new Uint8Array(records), settings, nowMs };
-  return rules.tasks.run(async () => {
+  return rules.offloaded.tasks.run(async () => {
     const received = receiveOffloaded(await services.offload.run(validateAppendTask, input));
     const result = appendValidated(partition, received, verification, rules, context, services);
     if (received.outcome === 'accepted') freeBuffer(received.batch);
