@@ -14,7 +14,11 @@ import { buildBatch } from './builder';
 import { asBuffer } from './bytes';
 import { decompress } from './compression/compression';
 import { xxhash32 } from './compression/xxhash32';
-import { CorruptRecordError, DecompressionLimitError } from './corrupt-record-error';
+import {
+  CodecUnavailableError,
+  CorruptRecordError,
+  DecompressionLimitError,
+} from './corrupt-record-error';
 import { hasValidLegacyCrc } from './legacy-checksum';
 import { type BatchRecord, readRecords } from './record';
 
@@ -208,7 +212,8 @@ function downConvert({ batches, magic, fetchOffset, maxBytes }: DownConversion):
     }
     return result();
   } catch (error) {
-    if (!(error instanceof CorruptRecordError)) throw error;
+    if (!(error instanceof CorruptRecordError || error instanceof CodecUnavailableError))
+      throw error;
     return { ...result(), problem: error.message };
   }
 }

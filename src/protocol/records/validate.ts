@@ -80,7 +80,7 @@ export interface RejectedBatch {
   readonly message: string;
   /** Empty if the batch as a whole is invalid. */
   readonly recordErrors: readonly RecordError[];
-  /** Only if the records are too large: what the user can change, with the name of the setting. */
+  /** Only if the records are too large or their codec is missing: what the user can change. */
   readonly fix?: string;
 }
 
@@ -211,7 +211,11 @@ function validate(
     (settings.compressionLevel ?? 0) > INLINE_COMPRESSION_LEVEL;
   if (isInline && isLong) return { outcome: 'offload' };
   const keptPayload = { ...payload, bytes: keepDecompressed(payload.bytes) };
-  return rebuild(whole, keptPayload, walk, target, settings, nowMs);
+  try {
+    return rebuild(whole, keptPayload, walk, target, settings, nowMs);
+  } catch (error) {
+    return rejectCompressed(error);
+  }
 }
 
 /** Converts the messages of an old producer to a batch, and validates that. */
@@ -233,7 +237,7 @@ function validateMessageSet(
     if (error instanceof DecompressionLimitError) {
       return isInline ? { outcome: 'offload' } : rejectCompressed(error);
     }
-    if (!(error instanceof CorruptRecordError)) throw error;
+    if (!(error instanceof CorruptRecordError)) return rejectCompressed(error);
     return reject(Errors.CORRUPT_MESSAGE, `The messages are malformed: ${error.message}.`);
   }
   const result = validate(converted, settings, nowMs, isInline);
@@ -518,7 +522,10 @@ function rejectCompressed(error: unknown): RejectedBatch {
     };
   }
   if (error instanceof CodecUnavailableError) {
-    return reject(Errors.UNSUPPORTED_COMPRESSION_TYPE, `${error.message}.`);
+    return {
+      ...reject(Errors.UNSUPPORTED_COMPRESSION_TYPE, `${error.message}.`),
+      fix: 'use gzip, or allow WebAssembly: start Node.js without --jitless and `ulimit -v`',
+    };
   }
   if (error instanceof CorruptRecordError) {
     const message = `The records cannot be decompressed: ${error.message}.`;

@@ -288,10 +288,12 @@ function appendValidated(
     const why = recordErrors[0]?.message ?? reason;
     services.observer?.onInvalidBatch(context.session, errorCode, why);
     if (fix !== undefined) {
-      // The response does not say which limit it was.
+      // The response does not include the reason.
       const { session, clientId } = context;
       const fields = { ...session.logFields, clientId, topic, reason, fix };
-      services.logger.warnOncePerMinute('records are too large', fields, `${topic} ${fix}`);
+      const isCodecMissing = errorCode === Errors.UNSUPPORTED_COMPRESSION_TYPE;
+      const event = isCodecMissing ? 'a codec is not available' : 'records are too large';
+      services.logger.warnOncePerMinute(event, fields, `${topic} ${fix}`);
     }
     return invalid(partition, validated, rules);
   }
