@@ -80,8 +80,12 @@ export const bootstrapServers = (settings: Settings): readonly Address[] =>
     throw invalidControllerError('controller.quorum.bootstrap.servers', text);
   });
 
+/** The default for systems that do not tell how many files a process may open. */
+const SAFE_OPEN_FILES = 2048;
+
 export function logManagerSettings(
   settings: Settings,
+  descriptorLimit: number,
 ): Omit<LogManagerOptions, 'dirs' | 'settingsOf'> {
   return {
     retentionCheckIntervalMs: settings.get('log.retention.check.interval.ms'),
@@ -90,7 +94,9 @@ export function logManagerSettings(
     highWatermarkCheckpointIntervalMs: settings.get(
       'replica.high.watermark.checkpoint.interval.ms',
     ),
-    maxOpenFiles: settings.get('ottla.max.open.files'),
+    maxOpenFiles:
+      settings.get('ottla.max.open.files') ??
+      (Number.isFinite(descriptorLimit) ? Math.ceil(descriptorLimit / 2) : SAFE_OPEN_FILES),
     backgroundWrites: settings.get('ottla.background.writes') as BackgroundWriteMode,
     producerIdExpirationMs: settings.get('producer.id.expiration.ms'),
     producerIdExpirationCheckIntervalMs: settings.get('producer.id.expiration.check.interval.ms'),

@@ -132,7 +132,7 @@ export class KafkaNode implements TestableNode {
     this.#logs = new LogManager(
       { ...platform, log },
       {
-        ...logManagerSettings(settings),
+        ...logManagerSettings(settings, platform.disk.descriptorLimit),
         dirs: this.#dirs.all,
         poisonsReleasedBuffers,
         metadataOnlyDir: metadataOnlyDir(platform.disk, settings),

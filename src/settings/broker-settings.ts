@@ -1159,9 +1159,10 @@ const ROWS = [
     'Data that is permanently lost and may start empty: the `directory.id` of log directories, ' +
     'partitions such as `orders-0`, `replicated` for directories whose records other brokers ' +
     'have, or `*` for everything. See [storage](storage.md#a-disk-is-missing).'),
-  int('ottla.max.open.files', '2048', 'low',
-    'How many segment files stay open; at most half of `ulimit -n`. The others are opened when ' +
-    'they are needed.', { valid: atLeast(1) }),
+  int('ottla.max.open.files', null, 'low',
+    'How many segment files stay open. The others are opened when they are needed. The default ' +
+    'and the maximum are half of `ulimit -n` on Linux. Elsewhere, the default is 2,048.',
+    { valid: atLeast(1) }),
   string('ottla.background.writes', 'auto', 'low',
     'Whether [background threads](../decisions/background-writes.md) write produced batches. ' +
     'With `auto`, they write large batches while the broker is busy. The other values are ' +

@@ -1,6 +1,8 @@
 /** While a node cannot open files, requests may fail. Afterwards everything works again. */
 
 import type { KafkaNode } from '../../src/broker/node';
+import { logManagerSettings } from '../../src/broker/node-settings';
+import { Settings } from '../../src/settings/settings';
 import { createTopics } from '../../src/testing/embed/topics';
 import { FaultyDisk } from '../storage/faulty-disk';
 import { batchOf, range } from '../storage/support';
@@ -79,4 +81,11 @@ test.each([
   expect(disk.openHandles - ofMetadataLog).toBe(5);
   expect(machine.lines.filter(({ level }) => level === 'warn')).toEqual([]);
   await world.outcome(broker.stop());
+});
+
+test.each([
+  [20_000, 10_000],
+  [Number.POSITIVE_INFINITY, 2048],
+])('with a limit of %d descriptors, %d segments may stay open by default', (limit, expected) => {
+  expect(logManagerSettings(new Settings({}), limit).maxOpenFiles).toBe(expected);
 });
