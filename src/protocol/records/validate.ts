@@ -98,16 +98,16 @@ export interface OffloadedBatch {
 }
 
 /**
- * `validateAppend` itself validates batches up to these sizes. Compressed ones then take about
- * 0.5 ms, from which on another core gains more than the messages between threads cost.
+ * `validateAppend` itself validates batches up to these sizes. Compressed ones then take up to
+ * 1 ms. For less work, the messages between threads would slow down a single producer too much.
  * The checksum of an uncompressed one takes less time than a copy for another thread.
  */
 const INLINE_BATCH_BYTES: Readonly<Record<batch.CompressionType, number>> = {
   none: Infinity,
-  gzip: 32 * 1024,
-  snappy: 96 * 1024,
-  lz4: 64 * 1024,
-  zstd: 32 * 1024,
+  gzip: 64 * 1024,
+  snappy: 128 * 1024,
+  lz4: 128 * 1024,
+  zstd: 64 * 1024,
 };
 /** See `WalkOptions`. This allows a quarter of a million records, which take about 15 ms. */
 const INLINE_WALK_COST = 1024 * 1024;

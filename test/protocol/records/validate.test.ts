@@ -339,7 +339,7 @@ describe('a batch is rejected', () => {
       compression: 'zstd',
     });
     expect(zeros.length).toBeLessThan(1000);
-    expect(codeOf(zeros, { maxDecompressedBytes: 2_999_999 })).toBe(Errors.MESSAGE_TOO_LARGE);
+    expect(codeOf(zeros, { maxDecompressedBytes: 2_9139_999 })).toBe(Errors.MESSAGE_TOO_LARGE);
     accepted(zeros, { maxDecompressedBytes: 3_000_100 });
   });
 });
@@ -521,10 +521,10 @@ describe('validation', () => {
       const batchOf = (bytes: number) =>
         buildBatch([{ timestamp: NOW, value: noise(bytes) }], { compression });
       expect(validateAppend(batchOf(20_000), settings, NOW).outcome).toBe('accepted');
-      const whole = batchOf(100_000);
+      const whole = batchOf(140_000);
       expect(validateAppend(Buffer.from(whole), settings, NOW).outcome).toBe('offload');
       expect(accepted(whole, settings).batch.equals(whole)).toBe(true);
-      expect(validateAppend(whole, { ...settings, maxMessageBytes: 99_999 }, NOW).outcome).toBe(
+      expect(validateAppend(whole, { ...settings, maxMessageBytes: 139_999 }, NOW).outcome).toBe(
         'rejected',
       );
     },

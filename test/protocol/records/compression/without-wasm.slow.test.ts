@@ -18,7 +18,8 @@ test('under `node --jitless`, gzip works and the other codecs are unsupported', 
     const { startBroker } = require(${JSON.stringify(LIBRARY)});
     const kafkajs = require(${JSON.stringify(require.resolve('kafkajs'))});
     const compressed = ${JSON.stringify(COMPRESSED_HEX)};
-    startBroker({ topics: ['t'] }).then(async (broker) => {
+    const recompressed = { topic: 'recompressed', settings: { 'compression.type': 'lz4' } };
+    startBroker({ topics: ['t', recompressed] }).then(async (broker) => {
       const producer = new kafkajs.Kafka({ brokers: broker.brokers, logLevel: 0 }).producer();
       await producer.connect();
       for (const name of ['Snappy', 'LZ4', 'ZSTD', 'GZIP']) {
@@ -30,6 +31,8 @@ test('under `node --jitless`, gzip works and the other codecs are unsupported', 
         const sent = producer.send({ topic: 't', compression, messages: [{ value: 'tea' }] });
         console.log(name, await sent.then(() => 'accepted', (error) => error.type));
       }
+      const plain = producer.send({ topic: 'recompressed', messages: [{ value: 'tea' }] });
+      console.log('recompressed', await plain.then(() => 'accepted', (error) => error.type));
       await producer.disconnect();
       await broker.stop();
     });`;
@@ -39,6 +42,7 @@ test('under `node --jitless`, gzip works and the other codecs are unsupported', 
     'LZ4 UNSUPPORTED_COMPRESSION_TYPE',
     'ZSTD UNSUPPORTED_COMPRESSION_TYPE',
     'GZIP accepted',
+    'recompressed UNSUPPORTED_COMPRESSION_TYPE',
   ]);
   expect(exitCode).toBe(0);
 });
