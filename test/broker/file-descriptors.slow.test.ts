@@ -87,5 +87,5 @@ test.each([
   [20_000, 10_000],
   [Number.POSITIVE_INFINITY, 2048],
 ])('with a limit of %d descriptors, %d segments may stay open by default', (limit, expected) => {
-  expect(logManagerSettings(new Settings({}), limit).maxOpenFiles).toBe(expected);
+  expect(logManagerSettings(new Settings(new Map()), limit).maxOpenFiles).toBe(expected);
 });

@@ -339,7 +339,7 @@ describe('a batch is rejected', () => {
       compression: 'zstd',
     });
     expect(zeros.length).toBeLessThan(1000);
-    expect(codeOf(zeros, { maxDecompressedBytes: 2_9139_999 })).toBe(Errors.MESSAGE_TOO_LARGE);
+    expect(codeOf(zeros, { maxDecompressedBytes: 2_999_999 })).toBe(Errors.MESSAGE_TOO_LARGE);
     accepted(zeros, { maxDecompressedBytes: 3_000_100 });
   });
 });
@@ -530,21 +530,9 @@ describe('validation', () => {
     },
   );
 
-  const large = { ...settings, maxMessageBytes: 1 << 25 };
-  const headers = new Array(1100).fill({ key: '', value: null });
-
-  test.each([
-    ['records', 270_000, { timestamp: NOW, value: null }],
-    ['records whose timestamps need 64 bits', 70_000, { timestamp: -(2n ** 60n), value: null }],
-    ['headers', 1000, { timestamp: NOW, value: null, headers }],
-  ])('runs in the worker for very many %s', (_name, count, record) => {
-    const whole = buildBatch(new Array(count).fill(record));
-    expect(validateAppend(Buffer.from(whole), large, NOW).outcome).toBe('offload');
-    expect(accepted(whole, large).recordCount).toBe(count);
-  });
-
   test('stays on the event loop for a large uncompressed batch of ordinary records', () => {
     const whole = buildBatch(new Array(20_000).fill({ timestamp: NOW, value: Buffer.alloc(1000) }));
+    const large = { ...settings, maxMessageBytes: 1 << 25 };
     expect(validateAppend(whole, large, NOW).outcome).toBe('accepted');
   });
 });

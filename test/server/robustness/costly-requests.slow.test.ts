@@ -125,6 +125,17 @@ describe('compressed batches', () => {
     expect(tasks.names).toEqual(['validate-append']);
   });
 
+  test.each([
+    ['records', 270_000, { timestamp: 1 }],
+    ['timestamps of 64 bits', 70_000, { timestamp: -(2n ** 60n) }],
+    ['headers', 1000, { timestamp: 1, headers: times(1100, () => ({ key: '', value: null })) }],
+  ])('the worker also reads an uncompressed batch with very many %s', async (_, count, fields) => {
+    await alter(TOPIC, ['a'], 'max.message.bytes', String(8 * MIB));
+    const batch = buildBatch(times(count, () => ({ ...fields, value: null })));
+    expect(errorsOf(await produce([batch]))).toEqual([0]);
+    expect(tasks.names).toEqual(['validate-append']);
+  });
+
   test('a batch decompresses to at most 16 MiB, unless the topic allows large records', async () => {
     const bomb = zeros(17 * MIB);
     expect(errorsOf(await produce([bomb]))).toEqual([Errors.MESSAGE_TOO_LARGE]);
