@@ -1,6 +1,7 @@
 /** Converts the node's settings into the options of the other modules. */
 
 import { normalizedIp } from '../base/ip-address';
+import { isOwnProcess } from '../base/own-process';
 import type { ControllerSettings } from '../controller/context';
 import type { Destination } from '../raft/core/voter-set';
 import type { QuorumSettings } from '../raft/options';
@@ -80,8 +81,15 @@ export const bootstrapServers = (settings: Settings): readonly Address[] =>
     throw invalidControllerError('controller.quorum.bootstrap.servers', text);
   });
 
-/** The default for systems that do not tell how many files a process may open. */
 const SAFE_OPEN_FILES = 2048;
+
+/**
+ * `OpenFiles` keeps to half of the limit of the process. That is not enough if the limit is
+ * unknown, or if embedded nodes share it with each other and with their host.
+ */
+export function defaultMaxOpenFiles(descriptorLimit: number): number {
+  return isOwnProcess() && Number.isFinite(descriptorLimit) ? descriptorLimit : SAFE_OPEN_FILES;
+}
 
 export function logManagerSettings(
   settings: Settings,
@@ -94,9 +102,7 @@ export function logManagerSettings(
     highWatermarkCheckpointIntervalMs: settings.get(
       'replica.high.watermark.checkpoint.interval.ms',
     ),
-    maxOpenFiles:
-      settings.get('ottla.max.open.files') ??
-      (Number.isFinite(descriptorLimit) ? Math.ceil(descriptorLimit / 2) : SAFE_OPEN_FILES),
+    maxOpenFiles: settings.get('ottla.max.open.files') ?? defaultMaxOpenFiles(descriptorLimit),
     backgroundWrites: settings.get('ottla.background.writes') as BackgroundWriteMode,
     producerIdExpirationMs: settings.get('producer.id.expiration.ms'),
     producerIdExpirationCheckIntervalMs: settings.get('producer.id.expiration.check.interval.ms'),

@@ -409,8 +409,8 @@ export interface OffloadTask<Input, Output> {
   /** With a `Requester`: whether the task should skip the process for small tasks. */
   isLarge?(input: Input): boolean;
   /**
-   * The buffers of the input that move to a thread without a copy, and back if the output refers
-   * to them. The caller must own them, and loses access to them.
+   * The buffers of the input that move to a thread and back without a copy. The caller must own
+   * them, and can reach them afterwards only through the output.
    */
   transferList?(input: Input): readonly ArrayBuffer[];
   readonly work: (input: Input) => Output;

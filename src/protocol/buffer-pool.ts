@@ -7,7 +7,10 @@ const LARGEST_ROUNDED_BYTES = 4 * 1024 * 1024;
 const LARGE_STEP_BYTES = 1024 * 1024;
 /** A new buffer causes page faults, which cost as much as the rest of a Produce request. */
 const LARGEST_KEPT_BYTES = 16 * 1024 * 1024;
-const KEPT_BYTES = 4 * LARGEST_KEPT_BYTES;
+/** A pool keeps eight times the size of its largest buffer so far, within these limits. */
+const KEPT_BUFFERS = 8;
+const MIN_KEPT_BYTES = 16 * 1024 * 1024;
+const MAX_KEPT_BYTES = 64 * 1024 * 1024;
 
 /** Released buffers can be filled with this byte, to reveal code that still uses them. */
 export const OVERWRITTEN = 0xdb;
@@ -22,6 +25,7 @@ export class BufferPool {
   readonly overwrites: boolean;
   #allocatedBytes = 0;
   #freeBytes = 0;
+  #maxFreeBytes = MIN_KEPT_BYTES;
   readonly #free = new Map<number, Buffer[]>();
 
   constructor(options: BufferPoolOptions = {}) {
@@ -54,7 +58,9 @@ export class BufferPool {
     const free = this.#free.get(buffer.length);
     if (free === undefined) this.#free.set(buffer.length, [buffer]);
     else free.push(buffer);
-    while (this.#freeBytes > KEPT_BYTES) this.#dropOne();
+    const wantedBytes = Math.min(KEPT_BUFFERS * buffer.length, MAX_KEPT_BYTES);
+    this.#maxFreeBytes = Math.max(this.#maxFreeBytes, wantedBytes);
+    while (this.#freeBytes > this.#maxFreeBytes) this.#dropOne();
   }
 
   /**

@@ -473,7 +473,7 @@ const ROWS = [
     'The default for the topic setting `min.compaction.lag.ms`.',
     { valid: atLeast(0), update: 'cluster-wide' }),
   int('log.cleaner.threads', '1', 'medium',
-    'How many logs are compacted at the same time. They share one worker thread.',
+    'How many logs are compacted at the same time. They share two worker threads.',
     { valid: atLeast(0), update: 'cluster-wide' }),
   list('log.cleanup.policy', 'delete', 'medium',
     'The default for the topic setting `cleanup.policy`.',
@@ -1161,8 +1161,8 @@ const ROWS = [
     'have, or `*` for everything. See [storage](storage.md#a-disk-is-missing).'),
   int('ottla.max.open.files', null, 'low',
     'How many segment files stay open. The others are opened when they are needed. The default ' +
-    'and the maximum are half of `ulimit -n` on Linux. Elsewhere, the default is 2,048.',
-    { valid: atLeast(1) }),
+    'and the maximum are half of `ulimit -n` on Linux. Elsewhere and in embedded brokers, the ' +
+    'default is 2,048.', { valid: atLeast(1) }),
   string('ottla.background.writes', 'auto', 'low',
     'Whether [background threads](../decisions/background-writes.md) write produced batches. ' +
     'With `auto`, they write large batches while the broker is busy. The other values are ' +

@@ -1,8 +1,8 @@
 /** While a node cannot open files, requests may fail. Afterwards everything works again. */
 
+import { claimProcess } from '../../src/base/own-process';
 import type { KafkaNode } from '../../src/broker/node';
-import { logManagerSettings } from '../../src/broker/node-settings';
-import { Settings } from '../../src/settings/settings';
+import { defaultMaxOpenFiles } from '../../src/broker/node-settings';
 import { createTopics } from '../../src/testing/embed/topics';
 import { FaultyDisk } from '../storage/faulty-disk';
 import { batchOf, range } from '../storage/support';
@@ -83,9 +83,9 @@ test.each([
   await world.outcome(broker.stop());
 });
 
-test.each([
-  [20_000, 10_000],
-  [Number.POSITIVE_INFINITY, 2048],
-])('with a limit of %d descriptors, %d segments may stay open by default', (limit, expected) => {
-  expect(logManagerSettings(new Settings(new Map()), limit).maxOpenFiles).toBe(expected);
+test('more than 2,048 segments stay open only if the node has a known limit to itself', () => {
+  expect(defaultMaxOpenFiles(20_000)).toBe(2048);
+  claimProcess();
+  expect(defaultMaxOpenFiles(20_000)).toBe(20_000);
+  expect(defaultMaxOpenFiles(Number.POSITIVE_INFINITY)).toBe(2048);
 });

@@ -23,6 +23,18 @@ test.each([
   expect(pool.allocate(size * MIB) === buffer).toBe(isReused);
 });
 
+test.each([
+  [1, 16],
+  [5, 8],
+  [16, 4],
+])('of many free buffers of %i MiB, the pool keeps %i', (size, keptCount) => {
+  const pool = new BufferPool();
+  const allocateMany = () => Array.from({ length: keptCount + 2 }, () => pool.allocate(size * MIB));
+  const released = allocateMany();
+  for (const buffer of released) pool.release(buffer);
+  expect(allocateMany().filter((buffer) => released.includes(buffer)).length).toBe(keptCount);
+});
+
 test('released buffers can be overwritten, to reveal code that still uses them', () => {
   const pool = new BufferPool({ overwrites: true });
   const buffer = pool.allocate(10).fill(1);

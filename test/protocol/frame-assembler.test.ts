@@ -234,11 +234,11 @@ test('reuses buffers, but never for two connections at the same time', () => {
 
 test('reuses small buffers after large ones have filled the pool', () => {
   const slabs = new BufferPool();
-  const large = Array.from({ length: 70 }, () => slabs.allocate(1024 * 1024));
+  const large = Array.from({ length: 20 }, () => slabs.allocate(1024 * 1024));
   for (const buffer of large) slabs.release(buffer);
   const small = slabs.allocate(2000);
   slabs.release(small);
   expect(slabs.allocate(2000) === small).toBe(true);
   const reused = large.filter(() => large.includes(slabs.allocate(1024 * 1024)));
-  expect(reused.length).toBe(63);
+  expect(reused.length).toBe(15);
 });

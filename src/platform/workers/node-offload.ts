@@ -143,7 +143,6 @@ class NodeOffload implements Offload {
     else thread.job?.resolve(reply.output);
     thread.job = undefined;
     thread.worker.unref();
-    thread.timer?.cancel();
     const idleMs = this.#options.idleMs ?? DEFAULT_IDLE_MS;
     thread.timer = this.#clock.setTimer(idleMs, () => void this.#end(thread));
     this.#assignJobs();

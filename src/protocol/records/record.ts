@@ -54,7 +54,7 @@ const INLINE_RECORDS = 64 * 1024;
 
 /**
  * Whether the event loop may read the records of this batch, with INLINE_DECOMPRESSED_BYTES as the
- * limit. Other batches belong on the worker thread.
+ * limit. Other batches belong on a worker thread. Validation has its own limits.
  */
 export function isSmallBatch(bytes: Uint8Array): boolean {
   const maxBytes = batch.compression(bytes, 0) === 'gzip' ? INLINE_GZIP_BYTES : INLINE_BATCH_BYTES;

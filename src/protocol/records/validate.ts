@@ -98,11 +98,11 @@ export interface OffloadedBatch {
 }
 
 /**
- * `validateAppend` itself validates batches up to these sizes. Compressed ones then take up to
+ * `validateAppend` itself validates batches up to these sizes. Ordinary compressed ones then take
  * 1 ms. For less work, the messages between threads would slow down a single producer too much.
  * The checksum of an uncompressed one takes less time than a copy for another thread.
  */
-const INLINE_BATCH_BYTES: Readonly<Record<batch.CompressionType, number>> = {
+const INLINE_BYTES_BY_COMPRESSION: Readonly<Record<batch.CompressionType, number>> = {
   none: Infinity,
   gzip: 64 * 1024,
   snappy: 128 * 1024,
@@ -182,7 +182,7 @@ function validate(
 ): ValidationOutcome | OffloadedBatch {
   if (batch.magic(records, 0) < 2) return validateMessageSet(records, settings, nowMs, isInline);
   const size = batch.sizeInBytes(records, 0);
-  const isLarge = size > INLINE_BATCH_BYTES[batch.compression(records, 0) ?? 'none'];
+  const isLarge = size > INLINE_BYTES_BY_COMPRESSION[batch.compression(records, 0) ?? 'none'];
   if (isInline && isLarge && size <= settings.maxMessageBytes) return { outcome: 'offload' };
   const headerError = checkHeader(records, settings);
   if (headerError !== undefined) return headerError;

@@ -3,7 +3,6 @@ import { groupBy } from '../../base/group-by';
 import type { Offset } from '../../base/ids';
 import { isoDurationMs } from '../../base/iso-duration';
 import type { Clock, Offload } from '../../platform/platform';
-import { WorkerLostError } from '../../platform/workers/worker-lost-error';
 import { Errors } from '../../protocol/errors';
 import { isTransactional, magic, producerId } from '../../protocol/records/batch';
 import {
@@ -123,11 +122,13 @@ export async function chooseStartOffset(
     const record = await offload.run(findRecordTask, found.value.unfinished);
     return ok(typeof record === 'object' ? record.offset : unsearched);
   } catch (error) {
+    // Errors lose their class between threads. Whatever failed there, the group can start with the
+    // first record of the batch, and so misses none.
+    if (unsearched !== undefined) return ok(unsearched);
     if (error instanceof CodecUnavailableError) {
       return rejected(Errors.UNSUPPORTED_COMPRESSION_TYPE, error.message);
     }
-    if (!(error instanceof CorruptRecordError || error instanceof WorkerLostError)) throw error;
-    // If the batch is known, the group starts with its first record and so misses none.
-    return unsearched === undefined ? rejected(Errors.CORRUPT_MESSAGE, '') : ok(unsearched);
+    if (!(error instanceof CorruptRecordError)) throw error;
+    return rejected(Errors.CORRUPT_MESSAGE, '');
   }
 }

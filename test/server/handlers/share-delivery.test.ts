@@ -488,7 +488,11 @@ describe('the start offset', () => {
   test.each([
     ['at the first record that is young enough', undefined, '2-2:1'],
     ['with the batch if the worker thread is lost', new WorkerLostError(), '0-2:1'],
-    ['with the batch if that is damaged', new CorruptRecordError('damaged'), '0-2:1'],
+    [
+      'with the batch if that is damaged',
+      structuredClone(new CorruptRecordError('damaged')),
+      '0-2:1',
+    ],
   ])('by_duration in a large batch starts %s', async (_name, failure, expected) => {
     const queue = await newQueue({ 'share.auto.offset.reset': 'by_duration:PT1M' }, -1);
     const { clock, offload } = queue.services;

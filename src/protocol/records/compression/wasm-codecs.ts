@@ -182,6 +182,10 @@ function withInstance(codec: CodecName, use: (instance: Instance) => Buffer): Bu
   const instance = instances.get(codec) ?? instantiate(codec);
   try {
     return use(instance);
+  } catch (error) {
+    // After a trap, the stack and the allocator of the instance may be broken.
+    if (!(error instanceof CorruptRecordError)) instances.delete(codec);
+    throw error;
   } finally {
     if (instance.memory.length > MAX_REUSED_BYTES) {
       instances.delete(codec);

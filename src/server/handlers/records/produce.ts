@@ -66,7 +66,7 @@ interface ProducedRecords {
   readonly framingError: RejectedBatch | undefined;
 }
 
-/** What applies to all partitions of a request. */
+/** What all partitions of a request share. */
 interface AppendRules {
   readonly isAllAcks: boolean;
   /** Each partition's share of the invalid records that one response lists. */
