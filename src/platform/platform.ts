@@ -413,6 +413,11 @@ export interface OffloadTask<Input, Output> {
    * them, and can reach them afterwards only through the output.
    */
   transferList?(input: Input): readonly ArrayBuffer[];
+  /**
+   * Runs on the event loop if the threads stay busy or cannot start. Returns undefined if that
+   * would take too long; the task then still needs a thread.
+   */
+  tryInline?(input: Input): Output | undefined;
   readonly work: (input: Input) => Output;
 }
 

@@ -23,6 +23,8 @@ export interface NodeOffloadOptions {
 
 const DEFAULT_IDLE_MS = 10_000;
 const MAX_THREADS = 2;
+/** How long a task waits for a thread before its `tryInline` runs. */
+const MAX_WAIT_MS = 25;
 /** Decompressed batches are freed only when V8 collects this space, so it is small. */
 const YOUNG_GENERATION_MB = 6;
 
@@ -43,6 +45,9 @@ export function nodeOffload(clock: Clock, options: NodeOffloadOptions): Offload 
 
 interface Job {
   readonly request: OffloadRequest;
+  /** Runs while the job waits in the queue. */
+  timer?: Timer;
+  tryInline(): unknown;
   resolve(output: unknown): void;
   reject(error: unknown): void;
 }
@@ -70,14 +75,23 @@ class NodeOffload implements Offload {
   run<Input, Output>(task: OffloadTask<Input, Output>, input: Input): Promise<Output> {
     return new Promise((resolve, reject) => {
       const request = { task: task.name, input, transferList: task.transferList?.(input) ?? [] };
-      this.#queue.push({ request, resolve: resolve as Job['resolve'], reject });
+      const tryInline = () => task.tryInline?.(input);
+      const job: Job = { request, tryInline, resolve: resolve as Job['resolve'], reject };
+      this.#queue.push(job);
       this.#assignJobs();
+      if (this.#queue.length === 0) return;
+      job.timer = this.#clock.setTimer(MAX_WAIT_MS, () => {
+        if (settleInline(job)) this.#queue.splice(this.#queue.indexOf(job), 1);
+      });
     });
   }
 
   async close(): Promise<void> {
     const error = new WorkerLostError('offloading was closed');
-    for (const job of this.#queue.splice(0)) job.reject(error);
+    for (const job of this.#queue.splice(0)) {
+      job.timer?.cancel();
+      job.reject(error);
+    }
     await Promise.all(this.#threads.map((thread) => this.#end(thread, error)));
   }
 
@@ -86,10 +100,11 @@ class NodeOffload implements Offload {
       const idle = this.#threads.find(({ job }) => job === undefined);
       if (idle === undefined && this.#threads.length === MAX_THREADS) return;
       const job = this.#queue.shift() as Job;
+      job.timer?.cancel();
       try {
         this.#assign(job, idle ?? this.#start());
       } catch (error) {
-        job.reject(error);
+        if (!settleInline(job)) job.reject(error);
       }
     }
   }
@@ -155,4 +170,16 @@ class NodeOffload implements Offload {
     thread.job?.reject(error);
     return thread.worker.terminate();
   }
+}
+
+/** Returns false if the job still needs a thread. */
+function settleInline(job: Job): boolean {
+  try {
+    const output = job.tryInline();
+    if (output === undefined) return false;
+    job.resolve(output);
+  } catch (error) {
+    job.reject(error);
+  }
+  return true;
 }

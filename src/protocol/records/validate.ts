@@ -30,6 +30,7 @@ import { MAX_MESSAGE_SET_BYTES, toRecordBatch } from './message-set';
 import {
   decompressedRecords,
   INLINE_DECOMPRESSED_BYTES,
+  isSmallBatch,
   type RecordsBytes,
   recordLimitOf,
   recordsOf,
@@ -92,7 +93,10 @@ interface RecordError {
 
 export type ValidationOutcome = AcceptedBatch | RejectedBatch;
 
-/** Validation would block the event loop. Run `validateAppendTask` on another thread instead. */
+/**
+ * Validation is too much work for the event loop. Run `validateAppendTask` on another thread
+ * instead.
+ */
 export interface OffloadedBatch {
   readonly outcome: 'offload';
 }
@@ -150,6 +154,11 @@ export function validateAppend(
   settings: ValidationSettings,
   nowMs: WallMs,
 ): ValidationOutcome | OffloadedBatch {
+  if (batch.magic(records, 0) === 2) {
+    const size = batch.sizeInBytes(records, 0);
+    const isLarge = size > INLINE_BYTES_BY_COMPRESSION[batch.compression(records, 0) ?? 'none'];
+    if (isLarge && size <= settings.maxMessageBytes) return { outcome: 'offload' };
+  }
   return validate(records, settings, nowMs, true);
 }
 
@@ -164,6 +173,12 @@ export interface ValidateAppendInput {
 export const validateAppendTask = {
   name: 'validate-append',
   transferList: ({ records }: ValidateAppendInput) => [records.buffer],
+  // Ordinary batches use the threads only for speed, so they must not depend on them.
+  tryInline({ records, settings, nowMs }: ValidateAppendInput): ValidationOutcome | undefined {
+    if (batch.magic(records, 0) < 2 || !isSmallBatch(records)) return undefined;
+    const result = validate(asBuffer(records), settings, nowMs, true);
+    return result.outcome === 'offload' ? undefined : result;
+  },
   work: ({ records, settings, nowMs }: ValidateAppendInput): ValidationOutcome =>
     validate(asBuffer(records), settings, nowMs, false) as ValidationOutcome,
 } as const;
@@ -182,8 +197,6 @@ function validate(
 ): ValidationOutcome | OffloadedBatch {
   if (batch.magic(records, 0) < 2) return validateMessageSet(records, settings, nowMs, isInline);
   const size = batch.sizeInBytes(records, 0);
-  const isLarge = size > INLINE_BYTES_BY_COMPRESSION[batch.compression(records, 0) ?? 'none'];
-  if (isInline && isLarge && size <= settings.maxMessageBytes) return { outcome: 'offload' };
   const headerError = checkHeader(records, settings);
   if (headerError !== undefined) return headerError;
   const whole = size === records.length ? records : records.subarray(0, size);

@@ -113,6 +113,31 @@ test('the buffers in the transfer list move to the thread and back', async () =>
   expect(input).toHaveLength(0);
 });
 
+/** The event loop can add at most two numbers. */
+const SHORT_SUM: typeof SUM = {
+  ...SUM,
+  tryInline: (numbers) => (numbers.length > 2 ? undefined : SUM.work(numbers)),
+};
+
+test('while long tasks occupy all threads, a short one runs inline and others wait', async () => {
+  const flag = new Int32Array(new SharedArrayBuffer(4));
+  const wait = { name: 'wait', work: (_: Int32Array) => undefined };
+  const long = [1, 2].map(() => worker.run(wait, flag));
+  const waiting = worker.run(SHORT_SUM, [1, 2, 3]);
+  expect(await worker.run(SHORT_SUM, [1, 2])).toBe(3);
+  await expect(worker.run({ ...FAIL, tryInline: FAIL.work }, null)).rejects.toThrow('too much');
+  Atomics.store(flag, 0, 1);
+  Atomics.notify(flag, 0);
+  await Promise.all(long);
+  expect(await waiting).toBe(6);
+});
+
+test('a short task runs inline if no thread can be created', async () => {
+  const offload = nodeOffload(nodeClock(), { entry: 'not a path' });
+  expect(await offload.run(SHORT_SUM, [1, 2])).toBe(3);
+  await expect(offload.run(SHORT_SUM, [1, 2, 3])).rejects.toThrow(WorkerLostError);
+});
+
 test('no number of slow tasks takes the threads of the others', async () => {
   const flag = new Int32Array(new SharedArrayBuffer(4));
   const wait = { name: 'wait', isSlow: true, work: (_: Int32Array) => undefined };

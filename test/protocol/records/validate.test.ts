@@ -530,6 +530,20 @@ describe('validation', () => {
     },
   );
 
+  test.each([
+    ['lz4', 800_000, 'accepted'],
+    ['lz4', 1_200_000, undefined],
+    ['gzip', 300_000, undefined],
+  ] as const)(
+    'does without a thread only within limits: %s, %i bytes',
+    (compression, bytes, outcome) => {
+      const whole = buildBatch([{ timestamp: NOW, value: noise(bytes) }], { compression });
+      const large = { ...settings, maxMessageBytes: 1 << 25 };
+      const input = { records: new Uint8Array(whole), settings: large, nowMs: NOW };
+      expect(validateAppendTask.tryInline(input)?.outcome).toBe(outcome);
+    },
+  );
+
   test('stays on the event loop for a large uncompressed batch of ordinary records', () => {
     const whole = buildBatch(new Array(20_000).fill({ timestamp: NOW, value: Buffer.alloc(1000) }));
     const large = { ...settings, maxMessageBytes: 1 << 25 };
