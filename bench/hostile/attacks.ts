@@ -8,9 +8,11 @@ import { decodeResponse, encodeBytes } from '../../src/protocol/codec/codec';
 import { Reader } from '../../src/protocol/codec/reader';
 import { Errors, errorName } from '../../src/protocol/errors';
 import { readResponseHeader, writeRequestFrame } from '../../src/protocol/header';
+import { type CompressionType } from '../../src/protocol/records/batch';
 import { buildBatch } from '../../src/protocol/records/builder';
 import { hostileRequests } from '../../test/support/hostile-requests';
 import { streamsJoin, topologyOf } from '../../test/support/topologies';
+import { CODECS } from '../events';
 import { batchOf } from '../frames';
 import { RawConnection } from './raw-connection';
 import { createTopics, type TargetBroker, topicSpec, USER } from './target-broker';
@@ -197,8 +199,8 @@ async function createLongTransactionalIds({ client }: TargetBroker): Promise<voi
   }
 }
 
-const gzipBatchOf = (bytes: number): Buffer =>
-  buildBatch([{ timestamp: Date.now(), value: Buffer.alloc(bytes) }], { compression: 'gzip' });
+const zerosOf = (bytes: number, compression: CompressionType = 'gzip'): Buffer =>
+  buildBatch([{ timestamp: Date.now(), value: Buffer.alloc(bytes) }], { compression });
 
 const shareOffsetsOf = (groups: number, partitions: readonly number[]) => ({
   groups: times(groups, (index) => ({
@@ -328,13 +330,13 @@ export const KNOWN_ATTACKS: readonly Attack[] = [
   {
     name: 'Produce: 3,000 small gzip batches of 1 MB each',
     prepare: ({ client }) => createTopics(client, ['gzip'], 3000),
-    build: request(apis.Produce, 7, () => produceOf(['gzip'], 3000, gzipBatchOf(1_000_000))),
+    build: request(apis.Produce, 7, () => produceOf(['gzip'], 3000, zerosOf(1_000_000))),
   },
-  {
-    name: 'Produce: 50 gzip batches of 16 MB each',
-    prepare: ({ client }) => createTopics(client, ['gzip'], 50),
-    build: request(apis.Produce, 7, () => produceOf(['gzip'], 50, gzipBatchOf(16_000_000))),
-  },
+  ...CODECS.map((codec) => ({
+    name: `Produce: 50 ${codec} batches of 16 MB each`,
+    prepare: ({ client }: TargetBroker) => createTopics(client, [codec], 50),
+    build: request(apis.Produce, 7, () => produceOf([codec], 50, zerosOf(16_000_000, codec))),
+  })),
   {
     name: 'CreateTopics: 9,999 partitions',
     build: request(apis.CreateTopics, 7, () => topicSpec(['huge'], 9999)),
@@ -485,7 +487,7 @@ export const ORDINARY_REQUESTS: readonly Attack[] = [
   ),
   ordinary(
     'Produce: 50 gzip batches of 1 MB each',
-    request(apis.Produce, 9, () => produceOf(['wide'], 50, gzipBatchOf(1_000_000))),
+    request(apis.Produce, 9, () => produceOf(['wide'], 50, zerosOf(1_000_000))),
     createWideTopic,
   ),
   ordinary(

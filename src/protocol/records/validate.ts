@@ -19,7 +19,6 @@ import { copyRecords, wrapRecords } from './builder';
 import { asBuffer } from './bytes';
 import { decompressTemporarily } from './compression/compression';
 import { freeBuffer } from './compression/garbage';
-import { keepDecompressed } from './compression/wasm-codecs';
 import {
   CodecUnavailableError,
   CorruptRecordError,
@@ -223,9 +222,9 @@ function validate(
     payload.end - payload.start > INLINE_REBUILT_BYTES ||
     (settings.compressionLevel ?? 0) > INLINE_COMPRESSION_LEVEL;
   if (isInline && isLong) return { outcome: 'offload' };
-  const keptPayload = { ...payload, bytes: keepDecompressed(payload.bytes) };
+  // `payload` stays valid: if the target has the same codec, the records are first reencoded.
   try {
-    return rebuild(whole, keptPayload, walk, target, settings, nowMs);
+    return rebuild(whole, payload, walk, target, settings, nowMs);
   } catch (error) {
     return rejectCompressed(error);
   }
@@ -537,7 +536,7 @@ function rejectCompressed(error: unknown): RejectedBatch {
   if (error instanceof CodecUnavailableError) {
     return {
       ...reject(Errors.UNSUPPORTED_COMPRESSION_TYPE, `${error.message}.`),
-      fix: 'use gzip, or allow WebAssembly: start Node.js without --jitless and `ulimit -v`',
+      fix: 'start Node.js without --jitless. Under `ulimit -v`, add --disable-wasm-trap-handler',
     };
   }
   if (error instanceof CorruptRecordError) {

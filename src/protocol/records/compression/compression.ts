@@ -23,8 +23,8 @@ export function decompress(
 }
 
 /**
- * Like `decompress`, but the result is valid only until this thread compresses or decompresses
- * anything else. That saves a buffer, whose garbage collection costs more than decompressing lz4.
+ * Like `decompress`, but the result is valid only until this thread uses the same codec again.
+ * That saves a buffer, whose garbage collection costs more than decompressing lz4.
  */
 export function decompressTemporarily(
   compression: Exclude<CompressionType, 'none'>,

@@ -75,6 +75,8 @@ const MAX_REUSED_BYTES = 64 * 1024 * 1024;
 
 const modules = new Map<CodecName, object>();
 const instances = new Map<CodecName, Instance>();
+/** Without address space, each attempt would block the thread for several garbage collections. */
+const loadErrors = new Map<CodecName, CodecUnavailableError>();
 
 /** `level` is on the package's scale, from 1 (fastest) to 10 (smallest). */
 export function compressBlock({ codec, algorithm }: Format, bytes: Uint8Array, level = 1): Buffer {
@@ -195,6 +197,8 @@ function withInstance(codec: CodecName, use: (instance: Instance) => Buffer): Bu
 }
 
 function instantiate(codec: CodecName): Instance {
+  const earlierError = loadErrors.get(codec);
+  if (earlierError !== undefined) throw earlierError;
   try {
     const module = modules.get(codec) ?? compile(codec);
     modules.set(codec, module);
@@ -202,7 +206,10 @@ function instantiate(codec: CodecName): Instance {
     instances.set(codec, instance);
     return instance;
   } catch (cause) {
-    throw new CodecUnavailableError(`${codec} is not available: ${errorMessage(cause)}`, { cause });
+    const message = `${codec} is not available: ${errorMessage(cause)}`;
+    const error = new CodecUnavailableError(message, { cause });
+    loadErrors.set(codec, error);
+    throw error;
   }
 }
 
