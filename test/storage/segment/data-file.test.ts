@@ -218,7 +218,7 @@ describe('while another thread writes', () => {
   test('an append that has no room to wait leaves no hole', async () => {
     const { background, append, readText } = await startWriting();
     expect([1, 2].map((length) => background.hasRoom(length, 2 ** 24 - 1))).toEqual([true, false]);
-    jest.spyOn(background.buffers, 'allocatedBytes', 'get').mockReturnValue(2 ** 26 - 1);
+    jest.spyOn(background.buffers, 'allocatedBytes', 'get').mockReturnValue(2 ** 25 - 1);
     expect([1, 2].map((length) => background.hasRoom(length))).toEqual([true, false]);
     expect([append('de'), readText()]).toEqual([undefined, '/abcde']);
   });
