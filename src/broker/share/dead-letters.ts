@@ -231,7 +231,8 @@ export class DeadLetterWriter implements DeadLetters {
     let validated = validateAppend(records, validation, nowMs);
     if (validated.outcome === 'offload') {
       const input = { records: new Uint8Array(records), settings: validation, nowMs };
-      validated = receiveOffloaded(await platform.offload.run(validateAppendTask, input));
+      const outcome = await platform.offload.run(validateAppendTask, input);
+      validated = receiveOffloaded(outcome, clock.wallMs());
     }
     if (validated.outcome === 'rejected') return validated.errorCode;
     const appended = partition.appendAsLeader(validated.batch, true);

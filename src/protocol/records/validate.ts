@@ -182,10 +182,16 @@ export const validateAppendTask = {
     validate(asBuffer(records), settings, nowMs, false) as ValidationOutcome,
 } as const;
 
-/** Restores the Buffer that became a plain Uint8Array between threads. */
-export function receiveOffloaded(outcome: ValidationOutcome): ValidationOutcome {
+/**
+ * Restores the Buffer that became a plain Uint8Array between threads. It also sets the log append
+ * time to `nowMs`, because the log may have got batches with a later time in between.
+ */
+export function receiveOffloaded(outcome: ValidationOutcome, nowMs: WallMs): ValidationOutcome {
   if (outcome.outcome !== 'accepted') return outcome;
-  return { ...outcome, batch: asBuffer(outcome.batch) };
+  const received = { ...outcome, batch: asBuffer(outcome.batch) };
+  if (outcome.logAppendTimeMs === batch.NO_TIMESTAMP) return received;
+  batch.setMaxTimestamp(received.batch, 0, 'LogAppendTime', nowMs);
+  return { ...received, maxTimestamp: nowMs, logAppendTimeMs: nowMs };
 }
 
 function validate(

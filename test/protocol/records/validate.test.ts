@@ -53,7 +53,7 @@ function validate(
   const outcome = validateAppend(Buffer.from(records), all, NOW);
   if (outcome.outcome !== 'offload') return outcome;
   const input = structuredClone({ records: new Uint8Array(records), settings: all, nowMs: NOW });
-  return receiveOffloaded(structuredClone(validateAppendTask.work(input)));
+  return receiveOffloaded(structuredClone(validateAppendTask.work(input)), NOW);
 }
 
 function accepted(records: Buffer, settings: Options = {}): AcceptedBatch {

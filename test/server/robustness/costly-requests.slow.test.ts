@@ -110,6 +110,16 @@ describe('compressed batches', () => {
     expect(topic?.partitionResponses.map(({ baseOffset }) => baseOffset)).toEqual([0, 1, 2, 3]);
   });
 
+  test('the log append time is that of the append, however long the worker takes', async () => {
+    await alter(TOPIC, ['a'], 'message.timestamp.type', 'LogAppendTime');
+    const { offload, clock } = node.machine;
+    const run = offload.run.bind(offload);
+    offload.run = (task, input) => clock.sleep(500).then(() => run(task, input));
+    const sentMs = clock.wallMs();
+    const [response] = await produce([zeros(2 * MIB)]);
+    expect(response?.logAppendTimeMs).toBeGreaterThanOrEqual(sentMs + 500);
+  });
+
   test('a search by timestamp continues after a large batch without a match', async () => {
     const records = [20, 5].map((timestamp) => ({ timestamp, value: Buffer.alloc(MIB) }));
     await produce([buildBatch(records, { compression: 'lz4' })]);

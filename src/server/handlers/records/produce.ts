@@ -258,7 +258,8 @@ function append(
   rules.offloaded.partitions.add(partition);
   const input = { records: new Uint8Array(records), settings, nowMs };
   return rules.offloaded.tasks.run(async () => {
-    const received = receiveOffloaded(await services.offload.run(validateAppendTask, input));
+    const outcome = await services.offload.run(validateAppendTask, input);
+    const received = receiveOffloaded(outcome, services.clock.wallMs());
     const result = appendValidated(partition, received, verification, rules, context, services);
     if (received.outcome === 'accepted') freeBuffer(received.batch);
     return result;
