@@ -8,7 +8,7 @@ import { decodeResponse, encodeBytes } from '../../src/protocol/codec/codec';
 import { Reader } from '../../src/protocol/codec/reader';
 import { Errors, errorName } from '../../src/protocol/errors';
 import { readResponseHeader, writeRequestFrame } from '../../src/protocol/header';
-import { type CompressionType } from '../../src/protocol/records/batch';
+import type { CompressionType } from '../../src/protocol/records/batch';
 import { buildBatch } from '../../src/protocol/records/builder';
 import { hostileRequests } from '../../test/support/hostile-requests';
 import { streamsJoin, topologyOf } from '../../test/support/topologies';
