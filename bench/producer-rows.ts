@@ -5,6 +5,7 @@ import { javaArguments, missingKafka, QUICK_JVM } from '../compat-tests/support/
 import { JavaTools } from '../compat-tests/support/java-tools';
 import { temporaryDir } from '../compat-tests/support/ottla';
 import { requireSuccess } from '../compat-tests/support/process';
+import { sumBy } from '../src/base/sum';
 import { type CompressionType, recordCount } from '../src/protocol/records/batch';
 import {
   CODECS,
@@ -142,7 +143,7 @@ async function runProducerPerformance(
 
 async function checkRecordCount(target: Target, topic: string, sentRecords: number): Promise<void> {
   const offsets = await target.admin.fetchTopicOffsets(topic);
-  const storedRecords = offsets.reduce((sum, { high }) => sum + Number(high), 0);
+  const storedRecords = sumBy(offsets, ({ high }) => Number(high));
   if (storedRecords !== sentRecords) {
     throw new Error(`${target.name} stored ${storedRecords} of ${sentRecords} records`);
   }

@@ -81,14 +81,16 @@ export const bootstrapServers = (settings: Settings): readonly Address[] =>
     throw invalidControllerError('controller.quorum.bootstrap.servers', text);
   });
 
-const SAFE_OPEN_FILES = 2048;
+const FALLBACK_MAX_OPEN_FILES = 2048;
 
 /**
  * `OpenFiles` keeps to half of the limit of the process. That is not enough if the limit is
  * unknown, or if embedded nodes share it with each other and with their host.
  */
 export function defaultMaxOpenFiles(descriptorLimit: number): number {
-  return isOwnProcess() && Number.isFinite(descriptorLimit) ? descriptorLimit : SAFE_OPEN_FILES;
+  return isOwnProcess() && Number.isFinite(descriptorLimit)
+    ? descriptorLimit
+    : FALLBACK_MAX_OPEN_FILES;
 }
 
 export function logManagerSettings(

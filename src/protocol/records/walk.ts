@@ -16,7 +16,7 @@ export interface WalkOptions {
   /** The maximum size of a record, without its length field. */
   readonly maxRecordBytes: number;
   readonly requiresKeys: boolean;
-  /** Limits the time. A header costs 1, and a record the `recordCost` of its timestamps. */
+  /** The walk stops above this cost. Each header costs 1, and each record `recordCost`. */
   readonly maxCost: number;
   /** `undefined` if timestamps are not checked. */
   readonly timestampRange: TimestampRange | undefined;
@@ -65,7 +65,7 @@ export function walkRecords(
 
 /** Reads the timestamp of each record and tracks the maximum. */
 interface Timestamps {
-  /** How many times as long as a header a record takes. */
+  /** The cost of checking one record, relative to that of one header. */
   readonly recordCost: number;
   /** The greatest timestamp so far, and its record. */
   readonly greatest: number | bigint;

@@ -3,6 +3,8 @@
  * block or in the framing of snappy-java ("xerial"), which Java clients use: an 8-byte magic, two
  * versions (i32), then blocks with their lengths (i32). Reads both formats and writes the framing.
  */
+
+import { sumBy } from '../../../base/sum';
 import { asBuffer } from '../bytes';
 import {
   CorruptRecordError,
@@ -42,8 +44,7 @@ export function decompressSnappy(bytes: Uint8Array, limitBytes: number): Buffer 
     bytes: block,
     maxSize: readDecompressedSize(block),
   }));
-  let total = 0;
-  for (const { maxSize } of blocks) total += maxSize;
+  const total = sumBy(blocks, ({ maxSize }) => maxSize);
   if (total > limitBytes) throw new DecompressionLimitError(limitBytes);
   return decompressBlocks(SNAPPY_BLOCK, blocks, limitBytes);
 }

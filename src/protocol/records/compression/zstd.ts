@@ -2,6 +2,8 @@
  * Zstandard (RFC 8878). This file reads the structure of the frames (§3.1) before it decompresses
  * them, to learn how much memory they can need.
  */
+
+import { sumBy } from '../../../base/sum';
 import { asBuffer } from '../bytes';
 import {
   CorruptRecordError,
@@ -47,12 +49,8 @@ export function compressZstd(bytes: Uint8Array, level = DEFAULT_LEVEL): Buffer {
 export function decompressZstd(bytes: Uint8Array, limitBytes: number): Buffer {
   const frames = readFrames(asBuffer(bytes), limitBytes);
   if (frames.length === 0) throw new CorruptRecordError('no compressed data');
-  let atLeast = 0;
-  let atMost = 0;
-  for (const frame of frames) {
-    atLeast += frame.atLeast;
-    atMost += frame.atMost;
-  }
+  const atLeast = sumBy(frames, (frame) => frame.atLeast);
+  const atMost = sumBy(frames, (frame) => frame.atMost);
   if (atLeast > limitBytes) throw new DecompressionLimitError(limitBytes);
   const outputBytes = Math.min(atMost, limitBytes);
   const block = {
@@ -134,14 +132,15 @@ function readFrame(bytes: Buffer, start: number): ZstdFrame {
   }
   const end = hasChecksum ? at + 4 : at;
   if (end > bytes.length) throw new CorruptRecordError('incomplete zstd frame');
-  const claimedSize = readSize(bytes, sizeAt, sizeBytes) ?? 0;
+  const claimedSize = readSize(bytes, sizeAt, sizeBytes);
   return { end, windowAt, atLeast: Math.max(atLeast, claimedSize), atMost };
 }
 
-function readSize(bytes: Buffer, at: number, width: number): number | undefined {
+/** Returns 0 if the frame does not declare its size. */
+function readSize(bytes: Buffer, at: number, width: number): number {
   switch (width) {
     case 0:
-      return undefined;
+      return 0;
     case 1:
       return bytes.readUInt8(at);
     case 2:
