@@ -1,6 +1,6 @@
 /** The generated pages of docs/reference/, and the examples in other documents. */
 
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AnyApi } from '../src/protocol/api';
 import { APIS } from '../src/protocol/apis';
@@ -35,20 +35,17 @@ function withExamples(document: string): string {
   );
 }
 
+function listPages(): string[] {
+  return ['guides', 'reference']
+    .flatMap((dir) => readdirSync(join(__dirname, '../docs', dir)).map((name) => `${dir}/${name}`))
+    .filter((page) => page.endsWith('.md'));
+}
+
 /** Returns the file names in docs/ and their contents. */
 export function generatedDocs(): ReadonlyMap<string, string> {
   return new Map([
     ['../README.md', withExamples('README.md')],
-    ['guides/clients.md', withExamples('docs/guides/clients.md')],
-    ['guides/junit.md', withExamples('docs/guides/junit.md')],
-    ['guides/spring-boot.md', withExamples('docs/guides/spring-boot.md')],
-    ['guides/from-testcontainers.md', withExamples('docs/guides/from-testcontainers.md')],
-    ['guides/go.md', withExamples('docs/guides/go.md')],
-    ['guides/lost-messages.md', withExamples('docs/guides/lost-messages.md')],
-    ['guides/node.md', withExamples('docs/guides/node.md')],
-    ['guides/production-settings.md', withExamples('docs/guides/production-settings.md')],
-    ['guides/pytest.md', withExamples('docs/guides/pytest.md')],
-    ['guides/quarkus.md', withExamples('docs/guides/quarkus.md')],
+    ...listPages().map((page) => [page, withExamples(`docs/${page}`)] as const),
     ['reference/apis.md', apisText()],
     ['reference/authorization.md', authorizationText()],
     ['reference/differences.md', differencesText()],
