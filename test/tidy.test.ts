@@ -326,6 +326,18 @@ test('links in documents lead to existing headings', () => {
   expect(broken).toEqual([]);
 });
 
+test('the messages of ottla that the troubleshooting guide quotes exist in the sources', () => {
+  const texts = [...filesBelow('src'), ...filesBelow('packages/java/src/main')]
+    .filter((path) => /\.(ts|java)$/.test(path))
+    .map(read);
+  // The guide labels each message with its origin, and writes an ellipsis for each variable part.
+  const quotes = read('docs/guides/troubleshooting.md').match(/(?<=^ottla: +)\S.*/gm) ?? [];
+  const exists = (quote: string): boolean =>
+    texts.some((text) => quote.split('…').every((part) => text.includes(part)));
+  expect(quotes).not.toEqual([]);
+  expect(quotes.filter((quote) => !exists(quote))).toEqual([]);
+});
+
 test('documents and comments mention only files that exist', () => {
   const exists = (name: string): boolean =>
     allFiles.some((path) => path === name || path.endsWith(`/${name}`));

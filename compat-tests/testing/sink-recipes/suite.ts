@@ -1,4 +1,4 @@
-/** The sinks of docs/guides/lost-messages.md give the right verdicts with real servers. */
+/** The sinks in examples/lost-messages/ give the right verdicts with real servers. */
 import { ok } from 'node:assert';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { type RunningBroker, startBroker } from '../../../src';
