@@ -82,11 +82,11 @@ const withDownload: Case = {
     }),
 };
 
-/** The dependency that brings Node.js, as a guide shows it. */
-function nodeDependency(guide: string): string {
-  const text = fs.readFileSync(join(ROOT, 'docs/guides', guide), 'utf8');
+/** The dependency that brings Node.js, as the reference shows it. */
+function readNodeDependency(): string {
+  const text = fs.readFileSync(join(ROOT, 'docs/reference/java.md'), 'utf8');
   const [xml] = /<dependency>\s*<groupId>com\.microsoft.*?<\/dependency>/s.exec(text) ?? [];
-  ok(xml, `${guide} does not show the dependency`);
+  ok(xml, 'The reference for Java does not show the dependency.');
   return xml;
 }
 
@@ -96,8 +96,7 @@ const withOnlyMaven: Case = {
   run: () =>
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
-      const dependency = nodeDependency('junit.md');
-      equal(nodeDependency('spring-boot.md'), dependency);
+      const dependency = readNodeDependency();
       replaceIn(join(project.dir, 'pom.xml'), '</dependencies>', `${dependency}</dependencies>`);
       // This run also fills Maven's local repository.
       const args = [...BATCH, WITH_JAR, '-Djunit.version=5.8.2', 'test'];
