@@ -1,4 +1,4 @@
-# docs/guides/containers.md has an example.
+# docs/guides/ci.md has an example.
 name: ottla
 description: Starts a Kafka-compatible broker for the following steps of the job.
 branding:

@@ -93,6 +93,7 @@ module.exports = {
   'compat-tests/distribution/compose-files/': 'tests',
   'compat-tests/distribution/image/': 'image',
   'compat-tests/distribution/install/': 'install',
+  'compat-tests/distribution/install/ci-guide.ts': 'install image',
   'compat-tests/distribution/packages/': 'packages options',
   'compat-tests/distribution/release/': 'release',
   'compat-tests/distribution/windows/': 'windows',

@@ -1,13 +1,18 @@
-/** Reads the code blocks of the README, so that tests run exactly what it shows. */
+/** Reads the code blocks of the README and the guides, so that tests run exactly what they show. */
 import { ok } from 'node:assert';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** Returns the first code block that contains `text`. Throws if there is none. */
 export function findReadmeBlock(text: string): string {
-  const readme = readFileSync(join(__dirname, '../../README.md'), 'utf8');
-  const blocks = [...readme.matchAll(/^```\w*\n(.*?)^```/gms)].map(([, code = '']) => code);
-  const block = blocks.find((code) => code.includes(text));
-  ok(block, `The README has no code block with '${text}'.`);
-  return block;
+  return findCodeBlocks('README.md', text)[0];
+}
+
+/** Returns the code blocks of a document that contain `text`. Throws if there is none. */
+export function findCodeBlocks(document: string, text: string): [string, ...string[]] {
+  const markdown = readFileSync(join(__dirname, '../..', document), 'utf8');
+  const blocks = [...markdown.matchAll(/^```\w*\n(.*?)^```/gms)].map(([, code = '']) => code);
+  const [first, ...others] = blocks.filter((code) => code.includes(text));
+  ok(first, `${document} has no code block with '${text}'.`);
+  return [first, ...others];
 }

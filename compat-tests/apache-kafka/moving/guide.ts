@@ -8,14 +8,14 @@ import { runOrThrow, Server } from '../../support/process';
 
 /** The blocks of the page, in their order. */
 const STEPS = [
+  'start a single Kafka',
+  'start a single ottla',
   'check',
   'stop',
   'start Kafka',
   'start ottla',
   'catch up',
   'show controllers',
-  'start a single Kafka',
-  'start a single ottla',
 ] as const;
 type Step = (typeof STEPS)[number];
 type Variables = Readonly<Record<string, string>>;

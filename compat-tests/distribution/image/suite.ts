@@ -3,6 +3,7 @@ import type { OwnBrokersSuite } from '../../support/suite';
 import { cases as addresses } from './addresses';
 import { cases as basics } from './basics';
 import { cases as clusters } from './clusters';
+import { cases as guides } from './guides';
 import { cases as redpanda } from './redpanda';
 import { cases as registry } from './registry';
 import { cases as scripts } from './scripts';
@@ -19,6 +20,7 @@ const CASES: readonly ImageCase[] = [
   ...addresses,
   ...basics,
   ...scripts,
+  ...guides,
   ...redpanda,
   ...registry,
   ...clusters,

@@ -8,8 +8,10 @@ import { runOrThrow, Server } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
 import { packedPackage, ROOT } from '../../testing/embed/project';
 import { actionCases } from './action';
+import { lintGuideWorkflows, recipeCases } from './ci-guide';
 
 const TIMEOUT_MS = 600_000;
+const ACTIONLINT = join(cacheDir('actionlint'), 'bin', 'actionlint');
 
 export const suites: readonly OwnBrokersSuite[] = [
   {
@@ -30,6 +32,7 @@ export const suites: readonly OwnBrokersSuite[] = [
     ],
   },
   { name: 'install', broker: 'own', missing: async () => undefined, cases: actionCases },
+  { name: 'install', broker: 'own', missing: async () => undefined, cases: recipeCases },
   {
     name: 'install',
     broker: 'own',
@@ -38,8 +41,12 @@ export const suites: readonly OwnBrokersSuite[] = [
       {
         name: 'actionlint accepts all GitHub workflows, and the action that they use',
         run: async () => {
-          await runOrThrow(join(cacheDir('actionlint'), 'bin', 'actionlint'), [], { cwd: ROOT });
+          await runOrThrow(ACTIONLINT, [], { cwd: ROOT });
         },
+      },
+      {
+        name: "actionlint accepts the CI guide's workflows",
+        run: () => lintGuideWorkflows(ACTIONLINT),
       },
     ],
   },

@@ -168,7 +168,7 @@ describe('ports', () => {
     KAFKA_INTER_BROKER_LISTENER_NAME: 'OUT',
   });
 
-  test.each(['apache/kafka', 'ottla', 'ghcr.io/someone/ottla:1'])(
+  test.each(['apache/kafka', 'ottla', 'localhost/ottla', 'ghcr.io/someone/ottla:1'])(
     '%s without settings listens on the published port',
     async (image) => {
       expect(await addresses({ image, ports: ['19092:9092'] })).toEqual([
