@@ -1106,7 +1106,7 @@ const ROWS = [
     { valid: atLeast(0), update: 'cluster-wide', isInternal: true }),
   bool('ottla.advertised.listeners.auto', 'false', 'medium',
     'Without `advertised.listeners`, each client gets the address at which it reaches this ' +
-    'broker. It is `true` in the [image](../guides/containers.md#addresses).'),
+    'broker. It is `true` in the [image](image.md#addresses).'),
   list('ottla.published.ports', '', 'medium',
     'With `ottla.advertised.listeners.auto`, the ports that a container publishes under ' +
     'different numbers, such as `19092:9092`. In the image, set `OTTLA_PUBLISHED_PORT`.'),
