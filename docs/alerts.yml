@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. They expect one job for each cluster. See monitoring.md.
+# Alert rules for Prometheus. They expect one job for each cluster. See guides/monitoring.md.
 groups:
   - name: ottla
     rules:

@@ -49,7 +49,7 @@ export function generatedDocs(): ReadonlyMap<string, string> {
     ['reference/apis.md', apisText()],
     ['reference/authorization.md', authorizationText()],
     ['reference/differences.md', differencesText()],
-    ['guides/monitoring.md', monitoringText()],
+    ['reference/metrics.md', metricsText()],
     ['reference/options.md', generateOptionsPage()],
     ['../packages/options.json', generateOptionsJson()],
     ['../src/testing/options/types.ts', generateOptionTypes()],
@@ -58,13 +58,13 @@ export function generatedDocs(): ReadonlyMap<string, string> {
 }
 
 /** The part before the heading is written by hand. */
-function monitoringText(): string {
+function metricsText(): string {
   const heading = '## All metrics';
-  const [text] = readFileSync(join(__dirname, '../docs/guides/monitoring.md'), 'utf8').split(
+  const [text] = readFileSync(join(__dirname, '../docs/reference/metrics.md'), 'utf8').split(
     heading,
   );
   const tables = Object.entries(METRICS_BY_REPORTER).flatMap(([reporter, metrics]) => [
-    reporter,
+    `### ${reporter}`,
     '',
     '| name | type | labels | meaning |',
     '|---|---|---|---|',
@@ -134,7 +134,7 @@ function authorizationText(): string {
     '# Authorization',
     '',
     'Generated from the code by `npm run docs`. If `authorizer.class.name` is set, each API checks these',
-    'ACLs, as Apache Kafka 4.4 does. [security.md](../guides/security.md#authorization) explains the rules.',
+    'ACLs, as Apache Kafka 4.4 does. [The security reference](security.md#how-acls-combine) explains the rules.',
     'Create ACLs with [`ottla acls`](commands.md#acls), for example',
     '`ottla acls allow alice write --topic orders`.',
     '',

@@ -1143,7 +1143,7 @@ const ROWS = [
     'format` does, as in Kafka. Then a single node also notices that its only disk is not ' +
     'mounted.'),
   list('ottla.http.allowed.hosts', '', 'low',
-    'The [public names](../guides/security.md#host-names) under which the console, the metrics ' +
+    'The [public names](security.md#allowed-host-names) under which the console, the metrics ' +
     'and the schema registry respond: host names like `kafka.example.com`, addresses of proxies ' +
     'like `https://kafka.example.com`, or `*`.'),
   string('ottla.http.host', '127.0.0.1', 'medium',
@@ -1212,7 +1212,7 @@ const ROWS = [
     'A token that can only read `/metrics`; by default `OTTLA_METRICS_TOKEN`. Metrics need it if ' +
     'it is set, or if the node uses authentication or ACLs.'),
   bool('ottla.metrics.per.partition', 'true', 'low',
-    'Whether the [metrics](../guides/monitoring.md) include the series of each partition. ' +
+    'Whether the [metrics](metrics.md#scraping-large-clusters) include the series of each partition. ' +
     'Without them, a scrape of a large cluster is much smaller.', { update: 'cluster-wide' }),
   bool('ottla.strict', 'false', 'medium',
     'Turns off the [differences](differences.md) that could let a test pass with ottla and fail ' +

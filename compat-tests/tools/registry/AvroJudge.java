@@ -89,7 +89,7 @@ public final class AvroJudge {
         return Map.of("json", JSON.writeValueAsString(shown(schema, datum)), "bytes", bytes.toByteArray());
     }
 
-    /** The datum in the form that docs/guides/schema-registry.md describes. */
+    /** The datum in the form that docs/reference/schema-registry.md describes. */
     private static Object shown(Schema schema, Object datum) {
         if (schema.isUnion()) return shown(schema.getTypes().get(DATA.resolveUnion(schema, datum)), datum);
         if (schema.getLogicalType() != null) return shownLogical(schema, datum);

@@ -125,6 +125,6 @@ function checkSingleNodeFlags(options: StartOptions, plan: NodePlan): void {
     USAGE,
     'ottla: --user, --users-file and --tls are only for single nodes, because other nodes ' +
       'would not know the generated secrets. Set the security in the properties: ' +
-      'see docs/guides/security.md.',
+      'see docs/reference/security.md#authentication-between-nodes.',
   );
 }

@@ -31,7 +31,7 @@ export class NodeTls {
     throw new OperatorError(
       `The listener ${listener.name} uses ${listener.protocol}, but has no certificate: set ` +
         'ssl.keystore.location and ssl.keystore.password, or use PEM files ' +
-        '(docs/guides/security.md).',
+        '(docs/guides/security.md#use-your-own-tls-ssl-certificate).',
     );
   }
 

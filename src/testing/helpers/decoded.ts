@@ -1,6 +1,6 @@
 /**
  * Reads the fields of keys and values that have a schema. The decoder returns them as JSON, in
- * which times and decimals are strings (docs/guides/schema-registry.md).
+ * which times and decimals are strings (docs/reference/schema-registry.md).
  */
 import { compareNumbers } from '../../base/json-tokens';
 import { type Form, isLogical, numberOf } from '../../base/value-types';

@@ -1,7 +1,7 @@
 /**
  * Every metric: its name, type, labels and meaning. Names that start with `kafka_` are those of
  * Strimzi's dashboards and of kafka_exporter. `npm run docs` copies this to
- * docs/guides/monitoring.md.
+ * docs/reference/metrics.md.
  */
 
 /** The definition of a metric. `Labels` lets the compiler check the number of label values. */
@@ -207,12 +207,12 @@ export const METRICS = { ...BROKER, ...CLUSTER, ...LEADER, ...COORDINATOR, ...CO
 
 export type MetricName = keyof typeof METRICS;
 
-/** Groups the metrics for the guide. Each key is the sentence that says who reports them. */
+/** Groups the metrics for the reference. Each key is a heading that says who reports them. */
 export const METRICS_BY_REPORTER: Readonly<Record<string, Readonly<Record<string, Metric>>>> = {
-  'Each broker reports these about itself.': BROKER,
-  'The unfenced broker with the lowest id reports these for the whole cluster.': CLUSTER,
-  'The leader of the partition reports these.': LEADER,
-  'The coordinator of the group reports these.': COORDINATOR,
-  'Each controller reports these.': CONTROLLER,
-  'Each node reports these about itself.': NODE,
+  'Metrics that each broker reports about itself': BROKER,
+  'Cluster metrics, from the unfenced broker with the lowest id': CLUSTER,
+  'Partition metrics, from the leader': LEADER,
+  'Group metrics, from the coordinator': COORDINATOR,
+  'Metrics that each controller reports': CONTROLLER,
+  'Metrics that each node reports about itself': NODE,
 };

@@ -28,7 +28,7 @@ export interface Schema {
   /** Lists why this schema cannot read all data of `writer`, which has the same format. */
   findIncompatibilities(writer: this, roles: Roles): Incompatibility[];
   /**
-   * Converts a payload to the JSON that docs/guides/schema-registry.md describes. The payload is
+   * Converts a payload to the JSON that docs/reference/schema-registry.md describes. The payload is
    * what follows the schema id, so for Protobuf it starts with the message indexes. Throws a
    * DataError if the bytes do not fit.
    */
