@@ -35,6 +35,7 @@ import { suites as image } from './distribution/image/suite';
 import { suites as install } from './distribution/install/suite';
 import { suites as packages } from './distribution/packages/suite';
 import { suite as release } from './distribution/release/suite';
+import { suite as site } from './distribution/site/suite';
 import { suites as windows } from './distribution/windows/suite';
 import { commandLine, numberOf, oneOf } from './support/command-line';
 import { commonOptions } from './support/ottla';
@@ -114,6 +115,7 @@ const SUITES: readonly AnySuite[] = [
   shareState,
   sinks,
   sinkRecipes,
+  site,
   streams,
   streamsGroups.onKafka,
   streamsGroups.onOttla,

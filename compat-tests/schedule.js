@@ -49,6 +49,7 @@ const ROWS = [
   ['windows', 'all', 'computes', 109, 16],
   ['install', 'ci', 'computes', 57, 26],
   ['api', 'ci', 'computes', 14, 8],
+  ['site', 'ci', 'computes', 70, 50],
   ['facts', 'all', 'computes', 40, 13],
   ['commands', 'ci', 'computes', 73, 40],
   ['kafka-tools', 'ci', 'computes', 357, 116],

@@ -20,12 +20,20 @@ import {
   stringsIn,
 } from './support/source-rules';
 
-const PROJECT = ['src', 'web', 'test', 'compat-tests', 'bench', 'scripts', 'docs', '.ci'];
+const PROJECT = ['src', 'web', 'test', 'compat-tests', 'bench', 'scripts', 'docs', 'site', '.ci'];
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
 /** What builds, brokers, package managers and the Finder of macOS create. */
-const NO_SOURCES = new Set(['node_modules', 'dist', 'target', 'ottla-data', '.venv', '.DS_Store']);
+const NO_SOURCES = new Set([
+  'node_modules',
+  'dist',
+  '.temp',
+  'target',
+  'ottla-data',
+  '.venv',
+  '.DS_Store',
+]);
 
 /** Returns the paths of all files in a directory of the project, with forward slashes. */
 function filesBelow(dir: string): string[] {
@@ -267,12 +275,15 @@ describe('the package', () => {
     expect(running.map(([path]) => path)).toEqual([]);
   });
 
-  test('has a lock file that refers only to the public registry', () => {
-    const hosts = Object.values(packages).flatMap(({ resolved }) =>
-      resolved === undefined ? [] : [new URL(resolved).host],
-    );
-    expect([...new Set(hosts)].filter((host) => host !== 'registry.npmjs.org')).toEqual([]);
-  });
+  test.each(['.', 'site'])(
+    'has a lock file in %s that refers only to the public registry',
+    (dir) => {
+      const hosts = Object.values<Locked>(
+        JSON.parse(read(`${dir}/package-lock.json`)).packages,
+      ).flatMap(({ resolved }) => (resolved === undefined ? [] : [new URL(resolved).host]));
+      expect([...new Set(hosts)].filter((host) => host !== 'registry.npmjs.org')).toEqual([]);
+    },
+  );
 });
 
 test.each(['npm ci && npm start', 'npm ci && npm test'])(
@@ -292,6 +303,14 @@ test('the index of the documentation names every page', () => {
     .map((path) => path.replace('docs/', ''));
   expect(pages.filter((name) => !read('docs/README.md').includes(`](${name})`))).toEqual([]);
 });
+
+test.each(filesBelow('docs/guides').filter((path) => path.endsWith('.md')))(
+  '%s has at most 1,250 words outside code blocks',
+  (path) => {
+    const prose = read(path).replace(/^ *```.*?^ *```/gms, '');
+    expect(prose.trim().split(/\s+/).length).toBeLessThanOrEqual(1250);
+  },
+);
 
 test('links in documents lead to existing files', () => {
   const broken = allFiles

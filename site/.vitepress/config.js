@@ -1,0 +1,52 @@
+/** Configures the documentation site. */
+
+import { readFileSync } from 'node:fs';
+import { defineConfig } from 'vitepress';
+import { DOCS_DIR, REPOSITORY_URL } from '../links.js';
+import { markdown } from '../markdown.js';
+import { search } from '../search.js';
+import { createSidebar } from '../sidebar.js';
+
+const iconBase64 = readFileSync(new URL('../../web/icon.svg', import.meta.url), 'base64');
+const iconUrl = `data:image/svg+xml;base64,${iconBase64}`;
+
+/**
+ * Vite looks for Vue only in the directories above docs/. Node.js finds it when it renders the
+ * compiled pages, because they are in site/. For the browser, VitePress resolves Vue itself.
+ */
+const externalVue = {
+  name: 'external-vue',
+  enforce: 'pre',
+  resolveId: (id, _importer, { ssr }) =>
+    ssr && /^vue($|\/)/.test(id) ? { id, external: true } : null,
+};
+
+export default defineConfig({
+  title: 'ottla',
+  description: 'A Kafka-compatible broker for tests, CI and development.',
+  head: [['link', { rel: 'icon', href: iconUrl }]],
+  base: `${process.env.SITE_BASE_PATH ?? ''}/`,
+  srcDir: DOCS_DIR,
+  cacheDir: 'node_modules/.cache',
+  rewrites: { 'README.md': 'index.md' },
+  // `check-links.js` runs before the build. Unlike VitePress, it accepts links to localhost.
+  ignoreDeadLinks: true,
+  markdown,
+  themeConfig: {
+    logo: iconUrl,
+    nav: [
+      { text: 'Install', link: '/guides/install' },
+      { text: 'Helper API', link: '/reference/helper-api' },
+      { text: 'Troubleshooting', link: '/guides/troubleshooting' },
+    ],
+    socialLinks: [{ icon: 'github', link: REPOSITORY_URL }],
+    sidebar: createSidebar(),
+    outline: [2, 3],
+    search,
+  },
+  vite: {
+    plugins: [externalVue],
+    // The search index is one large file, which loads only when the search opens.
+    build: { chunkSizeWarningLimit: 1500 },
+  },
+});
