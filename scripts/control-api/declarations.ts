@@ -11,6 +11,8 @@ import { invariant } from '../../src/base/invariant';
 
 const DECLARATIONS_FILE = join(__dirname, '../../src/testing/declarations.ts');
 const API_FILE = join(__dirname, '../../src/testing/control/api.ts');
+export const INDEX_FILE = join(__dirname, '../../src/index.ts');
+export const MATCHERS_FILE = join(__dirname, '../../src/testing/runners/matchers.ts');
 /** These parameters are objects, but values of their own instead of options. */
 const VALUE_PARAMETERS = ['snapshot'];
 
@@ -29,6 +31,7 @@ export interface Method {
 }
 
 export interface ControlApi {
+  readonly program: ts.Program;
   readonly checker: ts.TypeChecker;
   readonly methods: readonly Method[];
   readonly readyLine: ts.Type;
@@ -36,7 +39,7 @@ export interface ControlApi {
 
 /** Compiles the declarations, and lists their methods in the order of the sources. */
 export function readControlApi(): ControlApi {
-  const program = ts.createProgram([DECLARATIONS_FILE, API_FILE], {
+  const program = ts.createProgram([DECLARATIONS_FILE, API_FILE, INDEX_FILE, MATCHERS_FILE], {
     strict: true,
     target: ts.ScriptTarget.ESNext,
     lib: ['lib.esnext.d.ts'],
@@ -53,7 +56,7 @@ export function readControlApi(): ControlApi {
       methods.push(readMethod(checker, symbol, group.name, jsonSignatures));
     }
   }
-  return { checker, methods, readyLine: getExportedType(program, API_FILE, 'ReadyLine') };
+  return { program, checker, methods, readyLine: getExportedType(program, API_FILE, 'ReadyLine') };
 }
 
 /** Returns a docstring as one line, without tags like `@example`. */
@@ -115,7 +118,8 @@ function getFirstSignature(checker: ts.TypeChecker, method: ts.Symbol): ts.Signa
   return signature;
 }
 
-function getExportedType(program: ts.Program, path: string, name: string): ts.Type {
+/** Returns a type that a file exports, or exports again from another file. */
+export function getExportedType(program: ts.Program, path: string, name: string): ts.Type {
   const checker = program.getTypeChecker();
   const file = program.getSourceFile(path);
   const moduleSymbol = file && checker.getSymbolAtLocation(file);

@@ -11,6 +11,7 @@ import {
   type Method,
   readControlApi,
 } from './declarations';
+import { HelperReference } from './helper-reference';
 import { describeWithOpenApi } from './openapi';
 
 const REFERENCE_PAGE = 'docs/reference/control-api.md';
@@ -25,6 +26,7 @@ export function generateControlApi(): ReadonlyMap<string, string> {
     ['src/testing/method-table.ts', generateMethodTable(api)],
     ['docs/reference/control-api.openapi.json', `${openApi}\n`],
     [REFERENCE_PAGE, updateReferencePage(api)],
+    ['docs/reference/helper-api.md', new HelperReference(api.program).format()],
   ]);
 }
 

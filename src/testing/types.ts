@@ -104,7 +104,7 @@ export interface BrokerControls {
    */
   restart(node?: number): Promise<void>;
   /**
-   * Pauses a node, like SIGSTOP.
+   * Pauses a node, like SIGSTOP. Its connections stay open, but get no responses.
    *
    * @param node The id of the node. A single broker does not need it.
    */

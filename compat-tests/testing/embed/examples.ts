@@ -214,6 +214,30 @@ const GUIDE: readonly Case[] = [
   }),
 ];
 
+const PAGES_WITH_EXAMPLES = [
+  'docs/guides/assertions.md',
+  'docs/guides/faults.md',
+  'docs/reference/test-helpers.md',
+];
+
+/** A page's first block of JavaScript is a file with one test. Each other is the body of a test. */
+function createPageCase(path: string): Case {
+  return {
+    name: `the examples in ${path} work`,
+    run: () =>
+      inExamples(async (dir) => {
+        const page = readFileSync(join(ROOT, path), 'utf8');
+        const [file, ...bodies] = page.match(/(?<=^```js\n).*?(?=^```)/gms) ?? [];
+        const tests = bodies.map(
+          (body, index) => `test('example ${index + 2}', async () => {\n${body}});`,
+        );
+        writeFileSync(join(dir, 'jest', 'page.test.js'), [file, ...tests].join('\n'));
+        const script = { script: 'jest', args: ['--testTimeout=60000', 'page'] };
+        match(await runScript(dir, script), RegExp(`Tests: +${tests.length + 1} passed`));
+      }),
+  };
+}
+
 const needing = (missing: OwnBrokersSuite['missing'], ...cases: Case[]): OwnBrokersSuite => ({
   name: 'examples',
   broker: 'own',
@@ -255,18 +279,7 @@ export const suites: readonly OwnBrokersSuite[] = [
       file: 'shop.test.js',
       result: /✓ (?<test>[^:\n]+):.* \((?<ms>\d+) ms\)/g,
     }),
-    {
-      name: 'the examples in docs/reference/test-helpers.md work',
-      run: () =>
-        inExamples(async (dir) => {
-          const page = readFileSync(join(ROOT, 'docs/reference/test-helpers.md'), 'utf8');
-          const blocks = page.match(/(?<=^```js\n).*?(?=^```)/gms) ?? [];
-          writeFileSync(join(dir, 'jest', 'page.test.js'), blocks.join('\n'));
-          const script = { script: 'jest', args: ['--testTimeout=60000', 'page'] };
-          // Each block but the first is a test.
-          match(await runScript(dir, script), RegExp(`Tests: +${blocks.length - 1} passed`));
-        }),
-    },
+    ...PAGES_WITH_EXAMPLES.map(createPageCase),
     {
       name: `the recipe 'first-test' works on ${WORKERS} workers`,
       run: () =>

@@ -8,8 +8,8 @@ export interface DeliveryHelpers {
   /**
    * Checks that a running service keeps its guarantee. It delays and fails the service's writes and
    * discards its commits, so the service may have stopped afterwards. Resolves only if the
-   * guarantee has held. Otherwise the error has a timeline, and starts with "<group> loses
-   * messages", "<group> repeats messages" or "The check of <group> is inconclusive".
+   * guarantee has held. Otherwise the error has a timeline, and starts with `<group> loses
+   * messages`, `<group> repeats messages` or `The check of <group> is inconclusive`.
    *
    * @example
    * await broker.checkGuarantee({
@@ -25,17 +25,33 @@ export interface DeliveryHelpers {
    * again. If it has received nothing yet, this returns immediately and applies to the rest of the
    * test, which fails if nothing is redelivered. Commits of transactions and share groups cannot be
    * rolled back, so for those, call it before you produce the input.
+   *
+   * Unlike for other helpers, the default `timeout` is 45 s.
+   *
+   * @example
+   * await broker.redeliver('billing');
    */
   redeliver(group: string, options?: WaitOptions): Promise<void>;
   /**
    * Makes matching requests of clients wait, without any effect, until they are released. As in
    * Kafka, the later requests of the same connection wait behind them. A hold counts as a fault, so
    * a test fails if it never hits a request.
+   *
+   * @example
+   * const hold = await broker.hold({ api: 'OffsetCommit', group: 'billing' });
+   * await broker.produce('orders', [{ value: { id: 1 } }]);
+   * await hold.waitForRequests();
+   * await hold.release();
    */
   hold(filter: HoldFilter): Promise<Hold>;
   /**
    * Expires the session of each member of a group, as after a long pause. The members lose their
    * partitions, and continue at the committed offsets. Waits until they have rejoined.
+   *
+   * Unlike for other helpers, the default `timeout` is 45 s.
+   *
+   * @example
+   * await broker.rebalance('billing');
    */
   rebalance(group: string, options?: RebalanceOptions): Promise<Group>;
 }
@@ -125,6 +141,7 @@ export interface CheckReply {
   readonly cancel?: boolean;
 }
 
+/** The result of a check in which the guarantee has held. */
 export interface GuaranteeReport {
   /** A short description of what was tested and how the service behaved. */
   readonly summary: string;
@@ -156,6 +173,7 @@ export interface HoldFilter extends RequestFilter {
   readonly optional?: boolean;
 }
 
+/** Controls the requests that `hold` makes wait. */
 export interface Hold {
   /** Identifies the hold in `faults()` and for `removeFaults()`. */
   readonly id: number;

@@ -1,7 +1,7 @@
 /**
  * Declares the test helpers that `startBroker()`, `startCluster()` and `connectBroker()` share.
- * The control API takes its methods, field names and descriptions from here, so run `npm run docs`
- * after a change. docs/reference/test-helpers.md is the longer explanation for users.
+ * The control API and docs/reference/helper-api.md take their methods, field names and descriptions
+ * from here, so run `npm run docs` after a change.
  */
 import type { ApiName, KafkaErrorName } from '../../protocol/names';
 import type { PlainExplanation as Explanation } from '../../tools/explain/explain';
@@ -83,7 +83,7 @@ export interface TestHelpers {
     count: number,
     options?: ExpectOptions<As>,
   ): Promise<Message<As>[]>;
-  /** Returns all groups with their members and lag, sorted by id. */
+  /** Returns all groups with their members, committed offsets and lag, sorted by id. */
   groups(options?: WaitOptions): Promise<Group[]>;
   /**
    * Waits until the group is stable and has exactly `members` members; by default at least one.
@@ -112,6 +112,9 @@ export interface TestHelpers {
   /**
    * Explains why the consumers of a group receive nothing, as far as the broker has evidence.
    * Without a group, it covers up to 50 groups that have members, and rejected clients.
+   *
+   * @example
+   * console.log(await broker.explain('billing'));
    */
   explain(group?: string, options?: WaitOptions): Promise<Explanation[]>;
   /**
@@ -335,7 +338,10 @@ type JsonOptions<Value> = MessagesOptions<'json', Value> & {
 /** Selects messages, and the form in which they are returned. */
 export interface MessagesOptions<As extends Decoding = Decoding, Value = AnyJson>
   extends WaitOptions {
-  /** How keys, values and headers are returned. `buffer` by default. */
+  /**
+   * How keys, values and headers are returned: `buffer` (the default), `string`, `base64` or
+   * `json`, which parses values, and returns headers and plain keys as strings.
+   */
   readonly as?: As;
   /** `read_committed`, the default, leaves out open and aborted transactions. */
   readonly isolation?: 'read_committed' | 'read_uncommitted';
