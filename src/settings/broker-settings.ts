@@ -1212,8 +1212,9 @@ const ROWS = [
     'A token that can only read `/metrics`; by default `OTTLA_METRICS_TOKEN`. Metrics need it if ' +
     'it is set, or if the node uses authentication or ACLs.'),
   bool('ottla.metrics.per.partition', 'true', 'low',
-    'Whether the [metrics](metrics.md#scraping-large-clusters) include the series of each partition. ' +
-    'Without them, a scrape of a large cluster is much smaller.', { update: 'cluster-wide' }),
+    'Whether the [metrics](metrics.md#scraping-large-clusters) include the series of each ' +
+    'partition. Without them, a scrape of a large cluster is much smaller.',
+    { update: 'cluster-wide' }),
   bool('ottla.strict', 'false', 'medium',
     'Turns off the [differences](differences.md) that could let a test pass with ottla and fail ' +
     'with Kafka.'),
