@@ -16,3 +16,12 @@ export function findCodeBlocks(document: string, text: string): [string, ...stri
   ok(first, `${document} has no code block with '${text}'.`);
   return [first, ...others];
 }
+
+/** Splits a `console` block into its commands, each on one line, and their combined output. */
+export function parseConsoleBlock(block: string): { commands: string[]; output: string } {
+  const lines = block.replace(/\\\n */g, '').split('\n');
+  return {
+    commands: lines.filter((line) => line.startsWith('$ ')).map((line) => line.slice(2)),
+    output: lines.filter((line) => !line.startsWith('$ ')).join('\n'),
+  };
+}

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { kafkaTool, missingKafka } from '../../support/apache-kafka';
 import { type SharedBrokerSuite, unique } from '../../support/suite';
 import { administrationCases } from './administration';
+import { guideCases } from './guide';
 import { dirCases } from './log-dirs';
 import { consume, groups, produce, tool, topics } from './tools';
 import { transactionCases } from './transactions';
@@ -182,6 +183,7 @@ export const suite: SharedBrokerSuite = {
     },
     ...administrationCases,
     ...dirCases,
+    ...guideCases,
     ...transactionCases,
   ],
 };

@@ -1,7 +1,7 @@
 /** kcat, which uses librdkafka. */
 import { deepStrictEqual, ok, strictEqual } from 'node:assert';
 import { isInstalled, type RunOptions, run, runOrThrow } from '../../support/process';
-import { findReadmeBlock } from '../../support/readme';
+import { findCodeBlocks, parseConsoleBlock } from '../../support/readme';
 import { type SharedBrokerSuite, unique } from '../../support/suite';
 
 /** Runs kcat. Rejects if it prints warnings or errors. */
@@ -31,17 +31,16 @@ export const suite: SharedBrokerSuite = {
   broker: 'shared',
   missing: async () => ((await isInstalled('kcat')) ? undefined : 'kcat is not installed'),
   cases: [
-    {
-      name: 'the commands in the README print what it shows',
-      run: async ({ bootstrapServers }) => {
-        const block = findReadmeBlock('kcat').replaceAll('localhost:9092', bootstrapServers);
-        const lines = block.split('\n');
-        const commands = lines.filter((line) => line.startsWith('$ ')).map((line) => line.slice(2));
-        const output = lines.filter((line) => !line.startsWith('$ '));
-        const { stdout, stderr } = await runOrThrow('sh', ['-ec', commands.join('\n')]);
-        strictEqual(stdout + stderr, output.join('\n'));
+    ...['README.md', 'docs/guides/connect.md'].map((page) => ({
+      name: `the commands in ${page} print what it shows`,
+      run: async ({ bootstrapServers }: { bootstrapServers: string }) => {
+        const [block] = findCodeBlocks(page, 'kcat');
+        const { commands, output } = parseConsoleBlock(block);
+        const script = commands.join('\n').replaceAll('localhost:9092', bootstrapServers);
+        const { stdout, stderr } = await runOrThrow('sh', ['-ec', script]);
+        strictEqual(stdout + stderr, output);
       },
-    },
+    })),
     {
       name: 'a topic that does not exist is created by producing to it, without a warning',
       run: async ({ bootstrapServers }) => {

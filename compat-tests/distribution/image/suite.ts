@@ -4,6 +4,7 @@ import { cases as addresses } from './addresses';
 import { cases as basics } from './basics';
 import { cases as clusters } from './clusters';
 import { cases as guides } from './guides';
+import { cases as hostBroker } from './host-broker';
 import { cases as redpanda } from './redpanda';
 import { cases as registry } from './registry';
 import { cases as scripts } from './scripts';
@@ -19,6 +20,7 @@ const CASES: readonly ImageCase[] = [
   // One line for each file.
   ...addresses,
   ...basics,
+  ...hostBroker,
   ...scripts,
   ...guides,
   ...redpanda,

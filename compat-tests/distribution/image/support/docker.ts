@@ -6,7 +6,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { cacheDir, installFromCondaForge } from '../../../support/cache';
 import { dockerArgsToEmpty } from '../../../support/mounted-dir';
 import { temporaryDir } from '../../../support/ottla';
-import { type Finished, type RunOptions, requireSuccess, run } from '../../../support/process';
+import {
+  type Finished,
+  type RunOptions,
+  requireSuccess,
+  run,
+  Server,
+} from '../../../support/process';
 import type { Engine } from './engine';
 
 export interface ImageCase {
@@ -65,6 +71,13 @@ export class Docker {
     const all = { ...options, env: { ...env, ...options.env } };
     if (network === undefined) return run(program, args, all);
     return run('nsenter', [`--net=${network}`, program, ...args], all);
+  }
+
+  /** Starts a server on the host of the containers. The caller must stop it. */
+  startOnHost(program: string, args: readonly string[]): Server {
+    const { network } = this.engine;
+    if (network === undefined) return new Server(program, args);
+    return new Server('nsenter', [`--net=${network}`, program, ...args]);
   }
 
   /** Runs `docker ARGS` and returns its output, trimmed. Rejects if it fails. */

@@ -21,11 +21,13 @@ export interface Exchange {
 
 const PROGRAM = readFileSync(join(__dirname, 'kafkajs-client.js'), 'utf8');
 const KAFKAJS = join(ROOT, 'node_modules/kafkajs');
+/** With this option of `docker run`, a program in the container can load kafkajs. */
+export const KAFKAJS_VOLUME = `--volume=${KAFKAJS}:/node_modules/kafkajs:ro`;
 
 /** Produces, then consumes. Returns the values that it has read, sorted. */
 export async function exchange(docker: Docker, what: Exchange): Promise<string[]> {
   const args = ['-e', PROGRAM, JSON.stringify(what)];
-  const options = [`--network=${what.network}`, `--volume=${KAFKAJS}:/node_modules/kafkajs:ro`];
+  const options = [`--network=${what.network}`, KAFKAJS_VOLUME];
   const finished = await (what.network === undefined
     ? docker.onHost(process.execPath, args, { cwd: ROOT })
     : docker.complete([...options, '--no-healthcheck'], ['node', ...args]));
