@@ -151,7 +151,7 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
 The suite kafkajs has these options, and librdkafka has --only and --write-docs:
   --checkout    a clone of kafkajs; by default, one is created in the cache directory
   --oauth       runs the tests of OAUTHBEARER instead of all others
-  --write-docs  writes the results into docs/reference/differences.md`;
+  --write-docs  writes the results into docs/reference/compatibility.md`;
 
 void main(commandLine(USAGE, parse));
 

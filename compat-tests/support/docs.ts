@@ -4,10 +4,10 @@ import { resolve } from 'node:path';
 import { parse } from 'dot-properties';
 import type { Counts } from './suite';
 
-const FILE = resolve(__dirname, '../../docs/reference/differences.md');
+const FILE = resolve(__dirname, '../../docs/reference/compatibility.md');
 const HEAD =
-  '| own tests of | version | passed | failed | skipped | known failures | settings that the tests need |\n' +
-  '|---|---|---|---|---|---|---|\n';
+  '| own tests of | version | passed | failed | skipped | known failures |\n' +
+  '|---|---|---|---|---|---|\n';
 
 /** The settings in a properties file as `name=value`, without those for listeners and users. */
 export function neededSettings(file: string): string[] {
@@ -19,7 +19,6 @@ export function neededSettings(file: string): string[] {
 export interface ClientResult extends Counts {
   /** Tests that fail because of a fault of the client itself. */
   readonly knownFailures: number;
-  readonly settings: readonly string[];
 }
 
 /** Replaces the row of this client and version, or adds one. */
@@ -33,8 +32,7 @@ export function writeResults(client: string, version: string, result: ClientResu
     .split('\n')
     .filter((row) => row !== '' && !row.startsWith(start));
   const { passed, failed, skipped, knownFailures } = result;
-  const settings = result.settings.map((setting) => `\`${setting}\``).join(', ');
-  const row = `${start} ${[passed, failed, skipped, knownFailures, settings].join(' | ')} |`;
+  const row = `${start} ${[passed, failed, skipped, knownFailures].join(' | ')} |`;
   const rows = [...others, row].sort();
   writeFileSync(FILE, `${before}${HEAD}${rows.join('\n')}\n${after.slice(end)}`);
 }

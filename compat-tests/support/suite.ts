@@ -75,7 +75,7 @@ export interface SuiteOptions {
   readonly includesLong: boolean;
   /** Runs Kafka's own tests on Apache Kafka instead of ottla. */
   readonly isReference: boolean;
-  /** Whether to write the results into docs/reference/differences.md. */
+  /** Whether to write the results into docs/reference/compatibility.md. */
   readonly writesDocs: boolean;
 }
 

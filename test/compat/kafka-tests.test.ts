@@ -48,12 +48,12 @@ describe('the table of expected results', () => {
     expect(() => checkCoverage(rows, ['A#a', 'A#b', 'A#c'])).toThrow('no row for A#c');
   });
 
-  test('has the figures that the README gives', () => {
+  test.each(['README.md', 'docs/reference/compatibility.md'])('has the figures in %s', (page) => {
     const rows = readExpectations();
     const count = (wanted: Status) => rows.filter(({ status }) => status === wanted).length;
-    const readme = readFileSync(join(ROOT, 'README.md'), 'utf8').replace(/(\d),(\d)/g, '$1$2');
+    const text = readFileSync(join(ROOT, page), 'utf8').replace(/(\d),(\d)/g, '$1$2');
     const timing = count('timing') === 0 ? '' : `${count('timing')} depend on timing, `;
-    expect(readme).toContain(
+    expect(text).toContain(
       `Of ${rows.length}, ${count('pass')} pass, ${count('fail')} fail, ${timing}` +
         `and ${count('cannot run')} cannot run`,
     );

@@ -205,7 +205,7 @@ describe("kafkajs's tests", () => {
     expect(kafkajs.countsOf(judged('passed', 'passed', 'failed'))).toMatchObject(counts(1, 1, 0));
   });
 
-  test('the only known failure needs no broker, and the settings are named', () => {
+  test('the only known failure needs no broker, and the tests need the defaults of 2.4', () => {
     const list = readFileSync(join(ROOT, 'compat-tests/clients/kafkajs/expected.tsv'), 'utf8');
     const known = kafkajs.parseExpected(list, 'normal').filter(({ reason }) => reason !== '');
     expect(known).toMatchObject([
@@ -213,8 +213,6 @@ describe("kafkajs's tests", () => {
     ]);
     const settings = neededSettings(join(ROOT, 'compat-tests/clients/kafkajs/cluster.properties'));
     expect(settings).toContain('ottla.compatibility.level=2.4');
-    const docs = readFileSync(join(ROOT, 'docs/reference/differences.md'), 'utf8');
-    expect(docs).toContain(settings.map((setting) => `\`${setting}\``).join(', '));
   });
 });
 

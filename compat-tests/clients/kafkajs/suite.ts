@@ -99,7 +99,7 @@ async function runTests(options: SuiteOptions): ReturnType<ClientTestsSuite['run
   else say(`The results, and the data and logs of the nodes, are in ${dir.path}.`);
   if (options.writesDocs && stop === undefined) {
     const client = usesOauth ? 'kafkajs with OAUTHBEARER' : 'kafkajs';
-    writeResults(client, VERSION, { ...countsOf(rounds.at(-1) ?? []), settings });
+    writeResults(client, VERSION, countsOf(rounds.at(-1) ?? []));
   }
   return { ...counts, isInterrupted: stop?.isInterrupt ?? false };
 }

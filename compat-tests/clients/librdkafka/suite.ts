@@ -1,7 +1,7 @@
 /** Runs librdkafka's own tests. */
 import { join } from 'node:path';
 import { createCertificate, openssl } from '../../support/certificates';
-import { neededSettings, writeResults } from '../../support/docs';
+import { writeResults } from '../../support/docs';
 import { freePort } from '../../support/free-port';
 import { startOttla, temporaryDir } from '../../support/ottla';
 import { startSecureCluster } from '../../support/secure-cluster';
@@ -30,6 +30,15 @@ const WITHOUT_LOAD = '0001';
 const AS_KAFKA_3 = ['0052', '0092'];
 const WITH_A_USER = ['0081', '0135', '0142'];
 const WITH_A_CERTIFICATE = ['0097'];
+/** The number of results of a complete run, which the documentation shows. */
+export const TEST_COUNT = [
+  ON_ONE_NODE,
+  ON_THREE_NODES,
+  WITH_INITIAL_DELAY,
+  AS_KAFKA_3,
+  WITH_A_USER,
+  WITH_A_CERTIFICATE,
+].flat().length;
 /** Each of these sleeps for minutes. */
 const LONG = ['0077', '0081', '0098', '0142'];
 const USER = {
@@ -61,8 +70,7 @@ export const suite: ClientTestsSuite = {
     const results = groups.flat();
     printResults('librdkafka', results);
     const counts = countsOf(results);
-    const settings = neededSettings(SETTINGS_FILE);
-    if (writesDocs) writeResults('librdkafka', VERSION, { ...counts, knownFailures: 0, settings });
+    if (writesDocs) writeResults('librdkafka', VERSION, { ...counts, knownFailures: 0 });
     return counts;
   },
 };
