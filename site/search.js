@@ -30,7 +30,7 @@ function normalizeTerm(term) {
 function weighSection(url, term) {
   const [page, anchor = ''] = url.split('#');
   const isSetting = anchor.includes('.');
-  if (isSetting) return anchor === term ? 5 : 0.4;
+  if (isSetting) return anchor === term ? 5 : 0.15;
   if (page.includes('/guides/')) return 1.6;
   return page.includes('/reference/') ? 1 : 0.5;
 }

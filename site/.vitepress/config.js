@@ -34,11 +34,6 @@ export default defineConfig({
   markdown,
   themeConfig: {
     logo: iconUrl,
-    nav: [
-      { text: 'Install', link: '/guides/install' },
-      { text: 'Helper API', link: '/reference/helper-api' },
-      { text: 'Troubleshooting', link: '/guides/troubleshooting' },
-    ],
     socialLinks: [{ icon: 'github', link: REPOSITORY_URL }],
     sidebar: createSidebar(),
     outline: [2, 3],
