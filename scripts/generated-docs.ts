@@ -18,13 +18,17 @@ import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
 import { METRICS_BY_REPORTER } from '../src/tools/metrics/catalog';
 import { generateOptionsJson, generateOptionsPage, generateOptionTypes } from './generated-options';
 
+const { fillInstallationBlocks } = require('./release/documents');
+const { latest } = require('./release/support');
+
 /**
- * Fills each code block after `<!-- examples/FILE -->` with that file, which CI runs. A diff is
- * written by hand, and its result must be a part of the file.
+ * Fills the installation blocks, and each code block after `<!-- examples/FILE -->` with that file,
+ * which CI runs. A diff is written by hand, and its result must be a part of the file.
  */
 function withExamples(document: string): string {
   const read = (path: string): string => readFileSync(join(__dirname, '..', path), 'utf8');
-  return read(document).replace(
+  const text: string = fillInstallationBlocks(read(document), latest);
+  return text.replace(
     /^(<!-- (examples\/\S+) -->\n```\w+\n)(.*?)(?=^```)/gms,
     (block, start: string, path: string, code: string) => {
       if (!start.endsWith('```diff\n')) return start + read(path);
@@ -45,6 +49,7 @@ function listPages(): string[] {
 export function generatedDocs(): ReadonlyMap<string, string> {
   return new Map([
     ['../README.md', withExamples('README.md')],
+    ['../packages/python/README.md', withExamples('packages/python/README.md')],
     ...listPages().map((page) => [page, withExamples(`docs/${page}`)] as const),
     ['reference/apis.md', apisText()],
     ['reference/authorization.md', authorizationText()],

@@ -3,16 +3,15 @@
  * package.json and a file of checksums. The target `files` only writes build/ottla/.
  */
 const { spawnSync } = require('node:child_process');
-const { createHash } = require('node:crypto');
 const fs = require('node:fs');
 const { join, resolve } = require('node:path');
 const { version } = require('../package.json');
 const { ARCHIVE, buildArchive, TAR } = require('./package-archive');
+const { writeChecksums } = require('./package-checksums');
 const { writeFiles } = require('./package-files');
 
 const root = resolve(__dirname, '..');
 const release = join(root, 'release');
-const CHECKSUMS = 'SHA256SUMS';
 const PYTHON = process.platform === 'win32' ? 'python' : 'python3';
 /** Python writes 1.0.0-rc.1 as 1.0.0rc1, and 1.0.0-beta.1 as 1.0.0b1. */
 const pythonVersion = version.replace(/-(?:(a)lpha|(b)eta|(rc))\./, '$1$2$3');
@@ -90,18 +89,6 @@ function clearRelease(kept) {
   }
 }
 
-/** In the format of `sha256sum --check`. */
-function writeChecksums() {
-  const lines = fs
-    .readdirSync(release)
-    .sort()
-    .map((name) => {
-      const hash = createHash('sha256').update(fs.readFileSync(join(release, name)));
-      return `${hash.digest('hex')}  ${name}\n`;
-    });
-  fs.writeFileSync(join(release, CHECKSUMS), lines.join(''));
-}
-
 async function main(named) {
   const known = [...Object.keys(TARGETS), 'files'];
   const unknown = named.find((name) => !known.includes(name));
@@ -131,7 +118,7 @@ async function main(named) {
       console.log(`Built release/${file} (${(size / 1e6).toFixed(1)} MB)`);
     }
   }
-  writeChecksums();
+  writeChecksums(release);
 }
 
 main(process.argv.slice(2)).catch((error) => {

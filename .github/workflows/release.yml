@@ -1,5 +1,5 @@
-# Publishes the packages for npm, PyPI and Maven Central, the image and the archives for a tag such
-# as v1.2.3. See CONTRIBUTING.md. `npm run release:rehearse` runs the same scripts locally.
+# Publishes a tag such as v1.2.3 on GitHub, which needs no secret, and then on each registry that
+# release.json switches on. See CONTRIBUTING.md. `npm run release:rehearse` runs the scripts locally.
 name: release
 
 on:
@@ -28,8 +28,11 @@ jobs:
     permissions:
       contents: read
     outputs:
-      version: ${{ steps.names.outputs.version }}
-      image: ${{ steps.names.outputs.image }}
+      version: ${{ steps.build.outputs.version }}
+      image: ${{ steps.build.outputs.image }}
+      npm: ${{ steps.build.outputs.npm }}
+      pypi: ${{ steps.build.outputs.pypi }}
+      maven: ${{ steps.build.outputs.maven }}
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
@@ -38,8 +41,13 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
+        with:
+          distribution: temurin
+          java-version: 17
       - run: npm ci --ignore-scripts
       - run: node scripts/release/build.js
+        id: build
       - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         with:
           name: package
@@ -49,69 +57,6 @@ jobs:
           include-hidden-files: true
           if-no-files-found: error
           overwrite: true
-      - id: names
-        run: |
-          echo "version=${GITHUB_REF_NAME#v}" >> "$GITHUB_OUTPUT"
-          # The name of an image has no capital letters.
-          echo "image=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/ottla" >> "$GITHUB_OUTPUT"
-
-  # These two jobs try the accounts at PyPI and Maven Central, and publish nothing.
-  validate-wheel:
-    needs: build
-    runs-on: ubuntu-24.04
-    timeout-minutes: 10
-    environment: release
-    permissions:
-      contents: read
-      id-token: write
-    steps:
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
-        with:
-          persist-credentials: false
-      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
-        with:
-          node-version: 24
-          package-manager-cache: false
-      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
-        with:
-          name: package
-      - uses: actions/setup-python@ece7cb06caefa5fff74198d8649806c4678c61a1 # v6.3.0
-        with:
-          python-version: "3.13"
-      - run: pip install --requirement scripts/release/requirements.txt
-      - run: node scripts/release/publish.js validate-wheel
-
-  validate-jar:
-    needs: build
-    runs-on: ubuntu-24.04
-    timeout-minutes: 45
-    environment: release
-    permissions:
-      contents: read
-    outputs:
-      deployment: ${{ steps.upload.outputs.deployment }}
-    steps:
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
-        with:
-          persist-credentials: false
-      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
-        with:
-          node-version: 24
-          package-manager-cache: false
-      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
-        with:
-          name: package
-      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
-        with:
-          distribution: temurin
-          java-version: 17
-      - run: node scripts/release/publish.js validate-jar
-        id: upload
-        env:
-          CENTRAL_USERNAME: ${{ secrets.CENTRAL_USERNAME }}
-          CENTRAL_PASSWORD: ${{ secrets.CENTRAL_PASSWORD }}
-          MAVEN_GPG_KEY: ${{ secrets.MAVEN_GPG_KEY }}
-          MAVEN_GPG_PASSPHRASE: ${{ secrets.MAVEN_GPG_PASSPHRASE }}
 
   checks:
     needs: build
@@ -134,7 +79,7 @@ jobs:
 
   # Each image is built on its own kind of processor, because it contains compiled code.
   image:
-    needs: [build, validate-wheel, validate-jar, checks, package-tests, image-tests]
+    needs: [build, checks, package-tests, image-tests]
     strategy:
       matrix:
         include:
@@ -165,12 +110,72 @@ jobs:
         env:
           TOKEN: ${{ github.token }}
 
-  # From here on, nothing can be undone. npm is first, because it is the only registry that has not
-  # been tried yet. Trusted publishing needs npm 11.5.1 or newer, which Node.js 24 includes.
-  npm:
+  image-tags:
     needs: image
     runs-on: ubuntu-24.04
     timeout-minutes: 10
+    permissions:
+      contents: read
+      packages: write
+    steps:
+      # It keeps its credentials, because the script uses the repository's tags.
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - run: docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
+        env:
+          TOKEN: ${{ github.token }}
+      - run: node scripts/release/publish.js image-tags
+
+  github:
+    needs: [checks, package-tests, image-tests]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: write
+    steps:
+      # It keeps its credentials, because the script uses the repository's tags.
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
+        with:
+          name: package
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
+        with:
+          pattern: archive-*
+          merge-multiple: true
+          path: release
+      - run: node scripts/release/publish.js github
+        env:
+          GH_TOKEN: ${{ github.token }}
+
+  action-tag:
+    needs: github
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: write
+    steps:
+      # It keeps its credentials, because the script uses the repository's tags.
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - run: node scripts/release/publish.js action-tag
+
+  # No job needs one of the three below, so a registry that fails stops nothing else.
+  # Trusted publishing needs npm 11.5.1 or newer, which Node.js 24 includes.
+  npm:
+    needs: [build, github]
+    if: needs.build.outputs.npm == 'true'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
     environment: release
     permissions:
       contents: read
@@ -188,12 +193,11 @@ jobs:
           name: package
       - run: node scripts/release/publish.js npm
 
-  # It first waits until npm has scanned the package, so that this job and those after it never
-  # publish a version that npm blocks.
   pypi:
-    needs: npm
+    needs: [build, github]
+    if: needs.build.outputs.pypi == 'true'
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 10
     environment: release
     permissions:
       contents: read
@@ -216,7 +220,8 @@ jobs:
       - run: node scripts/release/publish.js pypi
 
   maven:
-    needs: [validate-jar, pypi]
+    needs: [build, github]
+    if: needs.build.outputs.maven == 'true'
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     environment: release
@@ -230,61 +235,16 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
+        with:
+          name: package
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
+        with:
+          distribution: temurin
+          java-version: 17
       - run: node scripts/release/publish.js maven
         env:
           CENTRAL_USERNAME: ${{ secrets.CENTRAL_USERNAME }}
           CENTRAL_PASSWORD: ${{ secrets.CENTRAL_PASSWORD }}
-          CENTRAL_DEPLOYMENT: ${{ needs.validate-jar.outputs.deployment }}
-
-  image-tags:
-    needs: [build, pypi]
-    runs-on: ubuntu-24.04
-    timeout-minutes: 10
-    permissions:
-      packages: write
-    steps:
-      # Testcontainers takes the tag for a version of Confluent's image, and wants 8 or higher.
-      - name: Join both images as X.Y.Z, 8X.Y.Z and latest
-        run: |
-          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
-          docker buildx imagetools create \
-            --tag "$IMAGE:$VERSION" --tag "$IMAGE:8$VERSION" --tag "$IMAGE:latest" \
-            "$IMAGE:$VERSION-amd64" "$IMAGE:$VERSION-arm64"
-        env:
-          IMAGE: ${{ needs.build.outputs.image }}
-          VERSION: ${{ needs.build.outputs.version }}
-          TOKEN: ${{ github.token }}
-
-  github:
-    needs: pypi
-    runs-on: ubuntu-24.04
-    timeout-minutes: 10
-    permissions:
-      contents: write
-    steps:
-      # It keeps its credentials, because the last step pushes a tag.
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
-      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
-        with:
-          node-version: 24
-          package-manager-cache: false
-      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
-        with:
-          pattern: archive-*
-          merge-multiple: true
-          path: release
-      - name: Create the release, or complete the draft of an earlier attempt
-        working-directory: release
-        run: |
-          sha256sum ottla-* > SHA256SUMS
-          if ! is_draft=$(gh release view "$TAG" --json isDraft --jq .isDraft); then
-            gh release create "$TAG" ottla-* SHA256SUMS --verify-tag \
-              --notes "See $GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$TAG/CHANGELOG.md"
-          elif [ "$is_draft" = true ]; then
-            gh release upload "$TAG" ottla-* SHA256SUMS --clobber
-            gh release edit "$TAG" --draft=false
-          fi
-        env:
-          TAG: ${{ github.ref_name }}
-          GH_TOKEN: ${{ github.token }}
-      - run: node scripts/release/publish.js action-tag
+          MAVEN_GPG_KEY: ${{ secrets.MAVEN_GPG_KEY }}
+          MAVEN_GPG_PASSPHRASE: ${{ secrets.MAVEN_GPG_PASSPHRASE }}

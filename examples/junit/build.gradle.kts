@@ -2,12 +2,12 @@ plugins { java }
 
 repositories {
     mavenCentral()
-    mavenLocal { content { includeGroup("dev.ottla") } }
+    mavenLocal()
 }
 
 dependencies {
     implementation("org.apache.kafka:kafka-clients:4.4.0")
-    testImplementation("dev.ottla:ottla:${findProperty("ottla.version") ?: "0.1.0"}")
+    testImplementation("dev.ottla:ottla:0.1.0")
     testImplementation("org.junit.jupiter:junit-jupiter:5.13.4")
     testRuntimeOnly("org.junit.platform:junit-platform-launcher")
 }

@@ -7,6 +7,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <quarkus.version>3.33.2</quarkus.version>
+    <ottla.version>0.1.0</ottla.version>
   </properties>
   <dependencyManagement>
     <dependencies>
@@ -32,7 +33,7 @@
     <dependency>
       <groupId>dev.ottla</groupId>
       <artifactId>ottla</artifactId>
-      <version>0.1.0</version>
+      <version>${ottla.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

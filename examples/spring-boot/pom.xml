@@ -10,6 +10,7 @@
   <version>1</version>
   <properties>
     <java.version>17</java.version>
+    <ottla.version>0.1.0</ottla.version>
   </properties>
   <dependencies>
     <dependency>
@@ -24,7 +25,7 @@
     <dependency>
       <groupId>dev.ottla</groupId>
       <artifactId>ottla</artifactId>
-      <version>0.1.0</version>
+      <version>${ottla.version}</version>
       <scope>test</scope>
     </dependency>
     <!-- Only MovedTest needs this, for EmbeddedKafkaBroker and KafkaTestUtils. -->

@@ -26,7 +26,7 @@
   </scm>
 
   <properties>
-    <!-- `npm run package` passes the version of package.json, and `npm run release` writes the URL. -->
+    <!-- `npm run package` passes the version of package.json, and `npm run release` writes the group and the URL. -->
     <revision>0-SNAPSHOT</revision>
     <repository.url>https://repository.invalid/ottla</repository.url>
     <!-- `node scripts/package.js files` writes this directory. -->

@@ -1,14 +1,10 @@
-/**
- * Publishes the jar in two steps, with https://central.sonatype.org/publish/publish-portal-api/.
- * Sonatype's Maven plugin cannot publish what an earlier run has uploaded.
- */
+/** Publishes the jar with https://central.sonatype.org/publish/publish-portal-api/. */
 const { createHash } = require('node:crypto');
 const fs = require('node:fs');
 const { join } = require('node:path');
-const { current, poll, read, root, run, successful, variable } = require('./support');
+const { latest, poll, root, run, successful, variable } = require('./support');
 
-const { version } = current;
-const [, group] = /<groupId>(.+?)</.exec(read('packages/java/pom.xml'));
+const { mavenGroup, version } = latest;
 
 async function portal(method, path, body) {
   const token = btoa(`${variable('CENTRAL_USERNAME')}:${variable('CENTRAL_PASSWORD')}`);
@@ -25,23 +21,19 @@ async function portal(method, path, body) {
 async function isPublished() {
   const response = await portal(
     'GET',
-    `published?namespace=${group}&name=ottla&version=${version}`,
+    `published?namespace=${mavenGroup}&name=ottla&version=${version}`,
   );
   const { published } = await response.json();
-  if (published) console.log(`Maven Central has ${version} already.`);
   return published;
 }
 
-/** Returns a deployment's state once it is one of `states`. */
-function waitForState(id, states) {
-  return poll(async () => {
-    const response = await portal('POST', `status?id=${id}`);
-    const { deploymentState, errors } = await response.json();
-    if (deploymentState === 'FAILED') {
-      throw new Error(`Maven Central rejects the jar: ${JSON.stringify(errors, null, 2)}`);
-    }
-    return states.includes(deploymentState) ? deploymentState : undefined;
-  });
+async function isDeploymentPublished(id) {
+  const response = await portal('POST', `status?id=${id}`);
+  const { deploymentState, errors } = await response.json();
+  if (deploymentState === 'FAILED') {
+    throw new Error(`Maven Central rejects the jar: ${JSON.stringify(errors, null, 2)}`);
+  }
+  return deploymentState === 'PUBLISHED';
 }
 
 /** Returns a zip file with the signed files and their checksums, laid out as a Maven repository. */
@@ -51,7 +43,7 @@ function buildBundle() {
   run('mvn', [...options, 'verify'], { cwd });
 
   const bundle = join(cwd, 'target/bundle');
-  const dir = join(bundle, ...group.split('.'), 'ottla', version);
+  const dir = join(bundle, ...mavenGroup.split('.'), 'ottla', version);
   for (const ending of ['.pom', '.jar', '-sources.jar', '-javadoc.jar']) {
     const name = `ottla-${version}${ending}`;
     for (const file of [name, `${name}.asc`]) fs.cpSync(join(cwd, 'target', file), join(dir, file));
@@ -64,24 +56,14 @@ function buildBundle() {
   return new Blob([fs.readFileSync(`${bundle}.zip`)]);
 }
 
-/** Uploads the jar without publishing it. The step's output `deployment` identifies the upload. */
-async function validateJar() {
-  if (await isPublished()) return;
+async function publishJar() {
+  if (await isPublished()) return console.log(`Maven Central has ${version} already.`);
   const form = new FormData();
   form.set('bundle', buildBundle(), `ottla-${version}.zip`);
-  const response = await portal('POST', 'upload?publishingType=USER_MANAGED', form);
+  const response = await portal('POST', 'upload?publishingType=AUTOMATIC', form);
   const id = (await response.text()).trim();
-  await waitForState(id, ['VALIDATED']);
-  fs.appendFileSync(variable('GITHUB_OUTPUT'), `deployment=${id}\n`);
-  console.log(`Maven Central has validated the deployment ${id}.`);
+  console.log(`Waiting for Maven Central to publish the deployment ${id}.`);
+  await poll(() => isDeploymentPublished(id));
 }
 
-async function publishJar() {
-  if (await isPublished()) return;
-  const id = variable('CENTRAL_DEPLOYMENT');
-  const state = await waitForState(id, ['VALIDATED', 'PUBLISHING', 'PUBLISHED']);
-  if (state === 'VALIDATED') await portal('POST', `deployment/${id}`);
-  await waitForState(id, ['PUBLISHED']);
-}
-
-module.exports = { publishJar, validateJar };
+module.exports = { publishJar };

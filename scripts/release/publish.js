@@ -6,11 +6,11 @@
 const { createHash } = require('node:crypto');
 const { readFileSync } = require('node:fs');
 const { basename, join } = require('node:path');
-const { publishJar, validateJar } = require('./central');
-const { majorTag } = require('./documents');
-const { current, git, poll, root, run, runScript, successful, variable } = require('./support');
+const { publishJar } = require('./central');
+const { createRelease, moveActionTag, tagImage } = require('./github');
+const { latest, poll, root, run, runScript, successful, variable } = require('./support');
 
-const { version } = current;
+const { version } = latest;
 const TARBALL = join(root, `release/ottla-${version}.tgz`);
 const WHEEL = join(root, `release/ottla-${version}-py3-none-any.whl`);
 
@@ -29,11 +29,12 @@ async function isOnNpm() {
   throw new Error(`npm has ${version} with different contents. Release a higher version.`);
 }
 
-/**
- * npm scans a version after `npm publish` has succeeded, and may hold or block it. Until then, it
- * answers 404.
- */
-async function waitForNpm() {
+async function publishTarball() {
+  if (await isOnNpm()) return console.log(`npm has ${version} already.`);
+  // On GitHub, npm uses trusted publishing and adds the provenance by itself. Only its verbose log
+  // says why the registry does not trust a workflow.
+  run('npm', ['publish', TARBALL, '--registry', variable('NPM_URL'), '--loglevel', 'verbose']);
+  // npm scans a new version, and may hold or block it. Until then, it answers 404.
   console.log(`Waiting for ${version} to appear on npm. If it never does, release a higher one.`);
   await poll(isOnNpm);
 }
@@ -52,33 +53,28 @@ async function pypiToken() {
   return (await response.json()).token;
 }
 
+async function publishWheel() {
+  const files = await pageAt(`${variable('PYPI_URL')}/simple/ottla/`);
+  if (files?.includes(basename(WHEEL))) {
+    // Each link on that page ends with the hash of its file (PEP 503).
+    const hash = createHash('sha256').update(readFileSync(WHEEL)).digest('hex');
+    if (files.includes(hash)) return console.log(`PyPI has ${version} already.`);
+    throw new Error(`PyPI has ${version} with different contents. Release a higher version.`);
+  }
+  run('twine', ['check', '--strict', WHEEL]);
+  const env = { ...process.env, TWINE_USERNAME: '__token__', TWINE_PASSWORD: await pypiToken() };
+  const options = ['--non-interactive', '--disable-progress-bar', '--verbose'];
+  const repository = ['--repository-url', variable('PYPI_UPLOAD_URL')];
+  run('twine', ['upload', ...options, ...repository, WHEEL], { env });
+}
+
 const STEPS = {
-  async 'validate-wheel'() {
-    run('twine', ['check', '--strict', WHEEL]);
-    await pypiToken();
-  },
-  'validate-jar': validateJar,
-  async npm() {
-    if (await isOnNpm()) return console.log(`npm has ${version} already.`);
-    // On GitHub, npm uses trusted publishing and adds the provenance by itself. Only its verbose
-    // log says why the registry does not trust a workflow.
-    run('npm', ['publish', TARBALL, '--registry', variable('NPM_URL'), '--loglevel', 'verbose']);
-  },
-  async pypi() {
-    // The wait is not part of the step npm, because npm rejects a second upload during its scan.
-    await waitForNpm();
-    const files = await pageAt(`${variable('PYPI_URL')}/simple/ottla/`);
-    if (files?.includes(basename(WHEEL))) return console.log(`PyPI has ${version} already.`);
-    const env = { ...process.env, TWINE_USERNAME: '__token__', TWINE_PASSWORD: await pypiToken() };
-    const options = ['--non-interactive', '--disable-progress-bar', '--verbose'];
-    run('twine', ['upload', ...options, '--repository-url', variable('PYPI_UPLOAD_URL'), WHEEL], {
-      env,
-    });
-  },
+  github: createRelease,
+  'action-tag': moveActionTag,
+  'image-tags': tagImage,
+  npm: publishTarball,
+  pypi: publishWheel,
   maven: publishJar,
-  'action-tag'() {
-    git('push', '--force', 'origin', `HEAD:refs/tags/${majorTag(version)}`);
-  },
 };
 
 void runScript((step) => {

@@ -6,21 +6,20 @@ const { spawnSync } = require('node:child_process');
 const fs = require('node:fs');
 const { join, resolve } = require('node:path');
 const { setTimeout } = require('node:timers/promises');
-const manifest = require('../../package.json');
+
+/**
+ * The newest release, as `npm run release` has recorded it: `version`, `repository` (`owner/name`,
+ * or null before the first release), and the `registries` and `mavenGroup` that release.json had
+ * then. The documents and the workflow follow this record, so that a change of release.json takes
+ * effect in both with the next release.
+ */
+const latest = require('./latest.json');
 
 const POLL_INTERVAL_MS = 3000;
 
 const root = resolve(__dirname, '../..');
 const read = (path) => fs.readFileSync(join(root, path), 'utf8');
 const write = (path, text) => fs.writeFileSync(join(root, path), text);
-
-/** Returns `owner/name`, or undefined if the URL is not that of a repository on GitHub. */
-function repositoryOf(url = '') {
-  return /[/@]github\.com[/:]([\w-]+\/[\w.-]+?)(\.git)?\/?$/.exec(url)?.[1];
-}
-
-/** What package.json says. It has no repository before the first release. */
-const current = { version: manifest.version, repository: repositoryOf(manifest.repository?.url) };
 
 /** Runs a command in the root of the project, and shows its output. Throws if it fails. */
 function run(command, args, options = {}) {
@@ -82,11 +81,10 @@ async function runScript(main) {
 }
 
 module.exports = {
-  current,
   git,
+  latest,
   poll,
   read,
-  repositoryOf,
   root,
   run,
   runScript,

@@ -4,42 +4,82 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { ROOT } from '../support/root';
 
-const { forRelease, withAbsoluteLinks } = require('../../scripts/release/documents');
-const { current } = require('../../scripts/release/support');
+const { updateForRelease, withAbsoluteLinks } = require('../../scripts/release/documents');
+const { latest } = require('../../scripts/release/support');
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
-const FIRST = { version: '0.1.0', repository: 'Ann/broker' };
-const LATER = { version: '10.2.0', repository: 'Bob/ottla' };
+const FIRST = {
+  version: '0.1.0',
+  repository: 'Ann/broker',
+  registries: {},
+  mavenGroup: 'io.github.ann',
+};
+const UNRELEASED = { ...FIRST, repository: null, mavenGroup: 'dev.ottla' };
+const LATER = {
+  version: '10.2.0',
+  repository: 'Bob/ottla',
+  registries: { npm: true, pypi: true, maven: true },
+  mavenGroup: 'org.example',
+};
+
+const USER_TEXT = [
+  ...['docs/guides', 'docs/reference'].flatMap((dir) =>
+    readdirSync(join(ROOT, dir)).map((name) => `${dir}/${name}`),
+  ),
+  ...['.', 'docs', 'packages/python', 'packages/java'].map((dir) => `${dir}/README.md`),
+  ...['junit', 'quarkus', 'spring-boot'].map((name) => `examples/${name}/pom.xml`),
+  'examples/junit/build.gradle.kts',
+  'examples/spring-boot/build.gradle',
+]
+  .map(read)
+  .join('\n');
+
+/** Returns the lines of the documents and build files that would match after a release. */
+function findLines(release: object, pattern: RegExp): string[] {
+  const text: string = updateForRelease(USER_TEXT, latest, release);
+  return text.split('\n').filter((line) => pattern.test(line));
+}
 
 test.each([
-  ['a\n<!-- before-release -->\nb\n<!-- after-release\nc\n-->\nd\n', 'a\nc\nd\n'],
   ['uses: OWNER/ottla@main', 'uses: Bob/ottla@v10'],
-  ['image: ghcr.io/OWNER/ottla:0.1.0', 'image: ghcr.io/bob/ottla:10.2.0'],
-  ['docker run --name ottla ottla', 'docker run --name ottla ghcr.io/bob/ottla'],
-  ['KafkaContainer("ottla:80.1.0")', 'KafkaContainer("ghcr.io/bob/ottla:810.2.0")'],
-  ['with_name("ottla").with_tag("80.1.0")', 'with_name("ghcr.io/bob/ottla").with_tag("810.2.0")'],
-  ['"dev.ottla:ottla:0.1.0"', '"dev.ottla:ottla:10.2.0"'],
-  [
-    'github.com/OWNER/ottla/releases/download/v0.1.0/ottla-0.1.0',
-    'github.com/Bob/ottla/releases/download/v10.2.0/ottla-10.2.0',
-  ],
+  ['image: localhost/ottla:0.1.0', 'image: ghcr.io/bob/ottla:10.2.0'],
+  ['docker run --name ottla localhost/ottla', 'docker run --name ottla ghcr.io/bob/ottla'],
+  ['KafkaContainer("localhost/ottla:80.1.0")', 'KafkaContainer("ghcr.io/bob/ottla:810.2.0")'],
+  ['npx --no-install ottla start', 'npx ottla start'],
+  ['"dev.ottla:ottla:0.1.0"', '"org.example:ottla:10.2.0"'],
+  ['import dev.ottla.Ottla;', 'import dev.ottla.Ottla;'],
   ['since ottla 0.1.0, <version>0.1.0</version>', 'since ottla 0.1.0, <version>0.1.0</version>'],
 ])('two releases turn %j into %j', (before, after) => {
-  expect(forRelease(forRelease(before, { version: '0.1.0' }, FIRST), FIRST, LATER)).toBe(after);
+  expect(updateForRelease(updateForRelease(before, UNRELEASED, FIRST), FIRST, LATER)).toBe(after);
 });
 
-test('after a release, no guide has a placeholder or an old version, or says to build ottla', () => {
-  const guides = readdirSync(join(ROOT, 'docs/guides')).map((name) => `docs/guides/${name}`);
+test('a block with an unknown name is refused', () => {
+  const text = '<!-- install: gem -->\n<!-- /install -->\n';
+  expect(() => updateForRelease(text, FIRST, LATER)).toThrow('no block "install: gem"');
+});
+
+test('after a release, no page has a placeholder or an old version, or says to build ottla', () => {
   const outdated = [
-    /(before|after)-release|OWNER\//,
-    /(published|released|on npm|on PyPI|on Maven Central) yet/,
-    /npm pack|npm run package|mavenLocal|install-file/,
-    new RegExp(`ottla\\S*${current.version.replaceAll('.', '\\.')}`),
+    /OWNER\/|localhost\/ottla|no release yet|--no-install/,
+    /npm pack\b|npm run package|install-file/,
+    new RegExp(`ottla\\S*${latest.version.replaceAll('.', '\\.')}`),
+    new RegExp(`${latest.mavenGroup}[:<]`),
   ];
-  const lines = ['README.md', 'packages/python/README.md', ...guides].flatMap((path) =>
-    forRelease(read(path), current, LATER).split('\n'),
-  );
-  expect(lines.filter((line) => outdated.some((pattern) => pattern.test(line)))).toEqual([]);
+  expect(outdated.flatMap((pattern) => findLines(LATER, pattern))).toEqual([]);
+});
+
+test.each([
+  ['npm', /(npx|bunx|dlx)( -y)? ottla|npm:ottla|(npm|yarn|bun) (i|install|add) [\w -]*ottla/],
+  ['pypi', /(uvx|pipx? (install|run)|(uv|poetry) add) [\w -]*ottla/],
+])('pages fetch ottla from %s only if the release publishes there', (registry, command) => {
+  const registries = { ...LATER.registries, [registry]: false };
+  expect(findLines(UNRELEASED, command)).toEqual([]);
+  expect(findLines({ ...LATER, registries }, command)).toEqual([]);
+  expect(findLines({ ...LATER, registries: { [registry]: true } }, command)).not.toEqual([]);
+});
+
+test('no page fetches ottla from Docker Hub', () => {
+  expect(findLines(LATER, /image: ottla|["']ottla:\d|docker (run|pull) [^/]*ottla$/)).toEqual([]);
 });
 
 test.each([
@@ -51,11 +91,28 @@ test.each([
   expect(withAbsoluteLinks(before, 'docs/README.md', FIRST)).toBe(after);
 });
 
-test('the workflow publishes to npm first, and only after all jobs that can be undone', () => {
+describe('the workflow', () => {
   const { jobs } = parse(read('.github/workflows/release.yml'));
-  const jobsBefore = (name: string): string[] =>
-    [jobs[name].needs ?? []].flat().flatMap((needed) => [needed, ...jobsBefore(needed)]);
-  const later = Object.keys(jobs).filter((name) => !['npm', ...jobsBefore('npm')].includes(name));
-  expect(later).toEqual(['pypi', 'maven', 'image-tags', 'github']);
-  for (const name of later) expect(jobsBefore(name)).toContain('npm');
+  const registries = Object.keys(latest.registries);
+  const listNeededJobs = (name: string): string[] =>
+    [jobs[name].needs ?? []].flat().flatMap((needed) => [needed, ...listNeededJobs(needed)]);
+  const findJobs = (pattern: RegExp): string[] =>
+    Object.keys(jobs).filter((name) => pattern.test(JSON.stringify(jobs[name])));
+
+  test('publishes only after all tests', () => {
+    const publishers = findJobs(/"write"/);
+    expect(publishers).toContain('github');
+    const tests = expect.arrayContaining(['checks', 'package-tests', 'image-tests']);
+    for (const name of [...publishers, ...registries]) expect(listNeededJobs(name)).toEqual(tests);
+  });
+
+  test('needs secrets and accounts only for the registries', () => {
+    expect(findJobs(/secrets|id-token|environment/)).toEqual(registries);
+  });
+
+  test.each(registries)('runs %s only if it is switched on, and nothing waits for it', (name) => {
+    expect(jobs.build.outputs[name]).toContain(`steps.build.outputs.${name} `);
+    expect(jobs[name].if).toBe(`needs.build.outputs.${name} == 'true'`);
+    expect(Object.keys(jobs).flatMap(listNeededJobs)).not.toContain(name);
+  });
 });

@@ -1,67 +1,107 @@
-/** The order in which `scripts/release/publish.js` uses the registries. */
-import { execFile } from 'node:child_process';
+/** `scripts/release/publish.js` with services that fail, and with steps that run again. */
+import { execFile, execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { join, resolve } from 'node:path';
+import { delimiter, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { ROOT } from '../support/root';
 
 const TARBALL = 'the package';
-const [NPM_PAGE, PYPI_PAGE] = ['/ottla/0.1.0', '/simple/ottla/'];
+let cwd: string;
 
-/** Runs the step `pypi`. By default, npm hides the version at first, as it does during its scan. */
-async function publishWheel(contentsOnNpm: string, firstResponse: number | 'reset' = 404) {
-  const cwd = resolve(fs.mkdtempSync('repository-'));
-  for (const path of ['scripts/release', 'packages/java/pom.xml']) {
-    fs.cpSync(join(ROOT, path), join(cwd, path), { recursive: true });
-  }
-  fs.writeFileSync(join(cwd, 'package.json'), '{ "version": "0.1.0" }');
-  fs.mkdirSync(join(cwd, 'release'));
-  fs.writeFileSync(join(cwd, 'release/ottla-0.1.0.tgz'), TARBALL);
+const git = (...args: string[]) =>
+  execFileSync('git', args, { cwd, encoding: 'utf8', stdio: 'pipe' });
+const write = (path: string, text: string) =>
+  fs.writeFileSync(join(cwd, path), text, { mode: 0o755 });
 
-  const integrity = `sha512-${createHash('sha512').update(contentsOnNpm).digest('base64')}`;
-  const requests: string[] = [];
-  const server = createServer(({ url = '' }, response) => {
-    requests.push(url);
-    response.setHeader('connection', 'close');
-    if (url === PYPI_PAGE) response.end('ottla-0.1.0-py3-none-any.whl');
-    else if (requests.length > 1) response.end(JSON.stringify({ dist: { integrity } }));
-    else if (firstResponse === 'reset') response.socket?.resetAndDestroy();
-    else response.writeHead(firstResponse).end();
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const options = { cwd, env: { NPM_URL: url, PYPI_URL: url } };
-  const args = ['scripts/release/publish.js', 'pypi'];
-  const error = await promisify(execFile)(process.execPath, args, options).then(
-    () => undefined,
-    String,
-  );
-  server.close();
-  return { requests, error };
+async function runStep(step: string, variables: object = {}): Promise<string> {
+  const PATH = [join(cwd, 'bin'), join(__dirname, 'bin'), process.env.PATH].join(delimiter);
+  const env = { PATH, RELEASES_DIR: cwd, ...variables };
+  const args = ['scripts/release/publish.js', step];
+  return (await promisify(execFile)(process.execPath, args, { cwd, env })).stdout;
 }
 
-test('the release continues with PyPI only when npm shows the version', async () => {
-  expect(await publishWheel(TARBALL)).toEqual({ requests: [NPM_PAGE, NPM_PAGE, PYPI_PAGE] });
+beforeEach(() => {
+  cwd = resolve(fs.mkdtempSync('repository-'));
+  fs.cpSync(join(ROOT, 'scripts'), join(cwd, 'scripts'), { recursive: true });
+  write('scripts/release/latest.json', '{ "version": "0.9.0", "repository": "Ann/ottla" }');
+  for (const dir of ['release', 'bin']) fs.mkdirSync(join(cwd, dir));
+  write('release/ottla-0.9.0.tgz', TARBALL);
+  for (const program of ['npm', 'docker']) write(`bin/${program}`, '#!/bin/sh\necho "$@"');
+  git('init');
+  git('remote', 'add', 'origin', '.');
+  git('config', 'user.name', 'test');
+  git('config', 'user.email', 'test@example.com');
+  git('commit', '--allow-empty', '-m', 'Release');
+  git('tag', 'v0.9.0');
 });
 
-test('the release stops before PyPI if npm shows other contents', async () => {
-  expect(await publishWheel('another package')).toEqual({
-    requests: [NPM_PAGE, NPM_PAGE],
-    error: expect.stringContaining('different contents'),
+describe('npm', () => {
+  /** npm lacks the version, then sends `duringScan`, and then has these contents. */
+  async function publish(contents: string, duringScan: number | 'reset'): Promise<number> {
+    const integrity = `sha512-${createHash('sha512').update(contents).digest('base64')}`;
+    let requestCount = 0;
+    const server = createServer((_request, response) => {
+      const status = [404, duringScan][requestCount++] ?? 200;
+      response.setHeader('connection', 'close');
+      if (status === 'reset') response.socket?.resetAndDestroy();
+      else response.writeHead(status).end(JSON.stringify({ dist: { integrity } }));
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const NPM_URL = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    await runStep('npm', { NPM_URL }).finally(() => server.close());
+    return requestCount;
+  }
+
+  test.each([404, 429, 503, 'reset'] as const)('the wait continues after a %s', async (status) => {
+    expect(await publish(TARBALL, status)).toBe(3);
+  });
+
+  test('the step fails if npm shows other contents', async () => {
+    await expect(publish('another package', 200)).rejects.toThrow('different contents');
+  });
+
+  test('the wait ends with an error that waiting does not fix', async () => {
+    await expect(publish(TARBALL, 403)).rejects.toThrow('answered 403');
   });
 });
 
-test.each([429, 503, 'reset'] as const)('the wait for npm continues after a %s', async (first) => {
-  expect(await publishWheel(TARBALL, first)).toEqual({ requests: [NPM_PAGE, NPM_PAGE, PYPI_PAGE] });
-});
+describe('GitHub', () => {
+  const download = () => fs.readFileSync(join(cwd, 'v0.9.0/ottla-0.9.0.tgz'), 'utf8');
 
-test('the wait for npm ends with an error that waiting does not fix', async () => {
-  expect(await publishWheel(TARBALL, 403)).toEqual({
-    requests: [NPM_PAGE],
-    error: expect.stringContaining('answered 403'),
+  test('a rerun completes the draft of a failed attempt', async () => {
+    fs.mkdirSync(join(cwd, 'v0.9.0.draft'));
+    write('v0.9.0.draft/ottla-0.9.0.tgz', 'the pa');
+    await runStep('github');
+    expect(download()).toBe(TARBALL);
+  });
+
+  test('a rerun does not replace a published file', async () => {
+    await runStep('github');
+    write('release/ottla-0.9.0.tgz', 'another build');
+    await runStep('github');
+    expect(download()).toBe(TARBALL);
+  });
+
+  test('an outage is not taken for a missing release', async () => {
+    write('bin/gh', '#!/bin/sh\necho HTTP 502 >&2; exit 1');
+    await expect(runStep('github')).rejects.toThrow('Cannot read the release v0.9.0: HTTP 502');
+  });
+
+  test.each([
+    ['v0.8.0', true, true],
+    ['v0.10.0-draft', true, true],
+    ['v0.10.0', false, false],
+    ['v1.0.0', true, false],
+  ])('beside %s, 0.9.0 gets v0: %s, and latest: %s', async (other, getsMajorTag, isLatest) => {
+    git('tag', other);
+    await runStep('action-tag');
+    expect(git('tag', '--list', 'v0') !== '').toBe(getsMajorTag);
+    const dockerArguments = await runStep('image-tags');
+    expect(dockerArguments).toContain('--tag ghcr.io/ann/ottla:80.9.0');
+    expect(dockerArguments.includes(':latest')).toBe(isLatest);
   });
 });

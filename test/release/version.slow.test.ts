@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path';
 import { ROOT } from '../support/root';
 
 const [POM, PYPROJECT] = ['packages/java/pom.xml', 'packages/python/pyproject.toml'];
+const LATEST = 'scripts/release/latest.json';
 let cwd: string;
 
 const git = (...args: string[]) =>
@@ -13,7 +14,13 @@ const read = (path: string) => fs.readFileSync(join(cwd, path), 'utf8');
 const write = (path: string, text: string) => fs.writeFileSync(join(cwd, path), text);
 const release = (version: string) =>
   spawnSync(process.execPath, ['scripts/release/version.js', version], { cwd, encoding: 'utf8' });
-const dependency = (version: string) => `<artifactId>ottla</artifactId>\n<version>${version}<`;
+const NO_REGISTRIES = { npm: false, pypi: false, maven: false };
+const SETTINGS = { registries: NO_REGISTRIES, mavenGroup: 'io.github.OWNER' };
+
+function commitSettings(changes: object): void {
+  write('release.json', JSON.stringify({ ...SETTINGS, ...changes }));
+  git('commit', '-am', 'Change the settings');
+}
 
 beforeEach(() => {
   cwd = resolve(fs.mkdtempSync('repository-'));
@@ -22,7 +29,9 @@ beforeEach(() => {
   }
   write('package.json', '{ "version": "0.1.0" }');
   write('CHANGELOG.md', '## 0.1.0 (unreleased)\n');
-  write('README.md', dependency('0.1.0'));
+  write('README.md', '<!-- install: pip -->\n<!-- /install -->\n');
+  write('release.json', JSON.stringify(SETTINGS));
+  write(LATEST, JSON.stringify({ ...JSON.parse(read(LATEST)), version: '0.1.0' }));
   git('init');
   git('config', 'user.name', 'test');
   git('config', 'user.email', 'test@example.com');
@@ -39,7 +48,8 @@ test('the first release keeps the version of package.json, and a later one chang
 
   expect(git('describe', '--dirty')).toBe('v0.10.0\n');
   expect(read('CHANGELOG.md')).toMatch(/^## 0\.10\.0 \([\d-]+\)\n## 0\.1\.0 \([\d-]+\)\n$/);
-  expect(read('README.md')).toBe(dependency('0.10.0'));
+  expect(read('README.md')).toContain('Ann/ottla/releases/download/v0.10.0/ottla-0.10.0-py3');
+  expect(read(POM)).toContain('<groupId>io.github.ann<');
   expect(JSON.parse(read('package-lock.json')).packages[''].version).toBe('0.10.0');
   expect(JSON.parse(read('package.json'))).toMatchObject({
     version: '0.10.0',
@@ -49,6 +59,17 @@ test('the first release keeps the version of package.json, and a later one chang
   expect(read(PYPROJECT).match(/^Source = .*/gm)).toEqual([
     'Source = "https://github.com/Ann/ottla"',
   ]);
+});
+
+test('a change of release.json takes effect with the next release', () => {
+  release('0.1.0');
+  write('CHANGELOG.md', '## Unreleased\n');
+  const settings = { registries: { ...NO_REGISTRIES, pypi: true }, mavenGroup: 'org.example' };
+  commitSettings(settings);
+  expect(release('0.2.0').stdout).toContain('To publish it on GitHub, pypi:');
+  expect(read('README.md')).toContain('pip install ottla\n');
+  expect(read(POM)).toContain('<groupId>org.example<');
+  expect(JSON.parse(read(LATEST))).toMatchObject(settings);
 });
 
 test('a version can be released again after its tag is deleted', () => {
@@ -64,6 +85,10 @@ test.each<[string, string, () => unknown]>([
   ['0.2.0', '## Unreleased', () => release('0.1.0')],
   ['0.1.0', 'Commit or remove', () => write('notes.txt', '')],
   ['0.1.0', 'Set the git remote', () => git('remote', 'remove', 'origin')],
+  ['0.1.0', 'Remove "npm"', () => commitSettings({ npm: true })],
+  ['0.1.0', 'true or false', () => commitSettings({ registries: { ...NO_REGISTRIES, npm: 'no' } })],
+  ['0.1.0', 'exactly these', () => commitSettings({ registries: { ...NO_REGISTRIES, pip: true } })],
+  ['0.1.0', 'set mavenGroup', () => commitSettings({ mavenGroup: 'dev.ottla:ottla' })],
 ])('releasing %s fails with "%s", and changes nothing', (version, advice, prepare) => {
   prepare();
   const state = () => git('show-ref') + git('status', '--porcelain');

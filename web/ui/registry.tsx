@@ -22,7 +22,7 @@ export function RegistrySetupHelp() {
     return (
       <>
         <p>Start ottla with its own registry:</p>
-        <Code text="npx ottla start --registry-port 8081" label="Copy the command" />
+        <Code text="ottla start --registry-port 8081" label="Copy the command" />
         <p>
           In a test, use <code>startBroker({'{ registry: true }'})</code>. For a registry that runs
           elsewhere, set <code>ottla.registry.url</code>.

@@ -139,7 +139,8 @@ const withGradle: Case = {
   run: () =>
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
-      const args = ['--no-daemon', `-Pottla.version=${TEST_VERSION}`, 'test'];
+      replaceIn(join(project.dir, 'build.gradle.kts'), `ottla:${VERSION}`, `ottla:${TEST_VERSION}`);
+      const args = ['--no-daemon', 'test'];
       addAdviceTest(project);
       const { stdout, stderr } = await project.runOrThrow(GRADLE, args, { env: WITH_NODE });
       match(stdout + stderr, ADVICE);

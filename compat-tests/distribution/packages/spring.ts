@@ -144,7 +144,7 @@ const withGradle: Case = {
   run: () =>
     inProject(EXAMPLE, async ({ dir, runOrThrow }) => {
       const jar = JSON.stringify(await built('jar'));
-      replaceIn(join(dir, 'build.gradle'), /'dev\.ottla:ottla:[^']+'/, `files(${jar})`);
+      replaceIn(join(dir, 'build.gradle'), /'[\w.-]+:ottla:[^']+'/, `files(${jar})`);
       await runOrThrow(GRADLE, ['--no-daemon', 'test'], { env });
       const results = fs.readdirSync(join(dir, 'build/test-results/test'));
       equal(results.filter((name) => name.endsWith('.xml')).length, 5);

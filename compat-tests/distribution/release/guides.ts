@@ -2,14 +2,20 @@
 import { equal, match, ok } from 'node:assert';
 import * as fs from 'node:fs';
 import { homedir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, delimiter, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAction, ottla } from '../install/action';
 import { GO_TEST } from '../packages/archive';
 import { BATCH, passed, WITH_NODE } from '../packages/java';
 import { inProject } from '../packages/support';
-import { MAVEN_PATH } from './hosted-apis';
-import { REPOSITORY, type Rehearsal, shell, TAG } from './rehearsal';
+import { MAVEN_PATH, REPOSITORY } from './hosted-apis';
+import { installNpm } from './registries';
+import { type Rehearsal, shell } from './rehearsal';
+
+/** Its downloads from GitHub lead to the simulated release. */
+function readPage(release: Rehearsal, path: string): string {
+  return release.read(path).replaceAll('https://github.com', release.gitHubUrl);
+}
 
 /** Returns the first code block or inline code that matches. */
 function codeIn(document: string, pattern: RegExp): string {
@@ -30,12 +36,13 @@ function saveExamples(document: string, source: string, dir: string): string {
   return test;
 }
 
-/** The Node.js guide refers to the README for the installation, so both share a project. */
-export async function followWithNpm(release: Rehearsal): Promise<void> {
-  const readme = release.read('README.md');
+/** The Node.js guide has the same installation lines as the README, so both share a project. */
+export async function followWithNpm(release: Rehearsal, npmVersion: string): Promise<void> {
+  const readme = readPage(release, 'README.md');
   const dir = fs.mkdtempSync(join(release.dir, 'project-'));
   saveExamples(readme, 'examples/first-test', dir);
   const env = {
+    PATH: (await installNpm(npmVersion)) + delimiter + process.env.PATH,
     npm_config_registry: release.npmIndexUrl,
     npm_config_replace_registry_host: 'never',
     // This cache is empty when the rehearsal starts.
@@ -43,9 +50,16 @@ export async function followWithNpm(release: Rehearsal): Promise<void> {
     npm_config_audit: 'false',
     npm_config_omit_lockfile_registry_resolved: 'false',
   };
-  await shell(dir, codeIn(readme, /^npm install .*ottla/m), env);
+  const script = `
+    test "$(npm --version)" = ${npmVersion}
+    npm init --yes
+    ${codeIn(readme, /^npm install .*ottla/m)}
+    npm ci --cache empty-cache
+    ${codeIn(readme, /^npm install .*jest/)}`;
+  await shell(dir, script, env);
   const { packages } = JSON.parse(fs.readFileSync(join(dir, 'package-lock.json'), 'utf8'));
-  equal(new URL(packages['node_modules/ottla'].resolved).origin, release.npmUrl);
+  const { resolved } = packages['node_modules/ottla'];
+  ok(resolved.startsWith(release.hasRegistries ? release.npmUrl : 'file:ottla-'), resolved);
   match(await shell(dir, `${codeIn(readme, /^npx jest/)} --no-watchman`, env), /Tests: +1 passed/);
 
   // The guide's first test needs no preset.
@@ -55,7 +69,7 @@ export async function followWithNpm(release: Rehearsal): Promise<void> {
 }
 
 export function followWithPip(release: Rehearsal): Promise<void> {
-  const guide = release.read('docs/guides/pytest.md');
+  const guide = readPage(release, 'docs/guides/pytest.md');
   return inProject(undefined, async ({ dir, env }) => {
     const test = saveExamples(guide, 'examples/pytest', dir);
     const pip = {
@@ -66,11 +80,15 @@ export function followWithPip(release: Rehearsal): Promise<void> {
     const script = `
       python3 -m venv .venv
       source .venv/bin/activate
+      ${codeIn(guide, /^pip install .*confluent-kafka/m)}
       ${codeIn(guide, /^pip install .*ottla/m)}
       pytest ${test}`;
     match(await shell(dir, script, { ...env, ...pip }), /\b1 passed/);
     const report = fs.readFileSync(pip.PIP_REPORT, 'utf8');
-    ok(report.includes(`${release.pypiServerUrl}/packages/ottla-`), 'ottla came from elsewhere.');
+    const source = release.hasRegistries
+      ? `${release.pypiServerUrl}/packages/ottla-`
+      : `${release.gitHubUrl}/${REPOSITORY}/releases/`;
+    ok(report.includes(source), 'ottla came from elsewhere.');
   });
 }
 
@@ -96,9 +114,9 @@ function mavenSettings(published: string): string {
 
 /** The example provides the service. The dependency and the test come from the guide. */
 export function followWithMaven(release: Rehearsal, name: string): Promise<void> {
-  const guide = release.read(`docs/guides/${name}.md`);
+  const guide = readPage(release, `docs/guides/${name}.md`);
   return inProject(`examples/${name}`, async ({ dir, runOrThrow }) => {
-    const dependency = /<dependency>\s*<groupId>dev\.ottla<.*?<\/dependency>/s;
+    const dependency = /<dependency>\s*<groupId>io\.github\.example<.*?<\/dependency>/s;
     const pom = release.read(`examples/${name}/pom.xml`);
     match(pom, dependency);
     fs.writeFileSync(join(dir, 'pom.xml'), pom.replace(dependency, codeIn(guide, dependency)));
@@ -106,24 +124,23 @@ export function followWithMaven(release: Rehearsal, name: string): Promise<void>
     const test = saveExamples(guide, `examples/${name}`, dir);
     const local = join(release.dir, 'maven-cache');
     const options = [...BATCH, '--global-settings', 'settings.xml', `-Dmaven.repo.local=${local}`];
-    const { stdout } = await runOrThrow('mvn', [...options, `-Dtest=${test}`, 'test'], {
-      env: WITH_NODE,
-    });
+    // Maven adds these options to the guide's own command too.
+    fs.mkdirSync(join(dir, '.mvn'), { recursive: true });
+    fs.writeFileSync(join(dir, '.mvn/maven.config'), options.join('\n'));
+    if (!release.hasRegistries) await shell(dir, codeIn(guide, /install:install-file/), WITH_NODE);
+    const { stdout } = await runOrThrow('mvn', [`-Dtest=${test}`, 'test'], { env: WITH_NODE });
     match(stdout, passed('[1-9]'));
     match(
       fs.readFileSync(join(local, MAVEN_PATH, '_remote.repositories'), 'utf8'),
-      /\.jar>rehearsal=/,
+      release.hasRegistries ? /\.jar>rehearsal=/ : /\.jar>=/,
     );
   });
 }
 
 export async function followWithGo(release: Rehearsal): Promise<void> {
-  await shell(release.checkout, 'npm run package -- archive');
-  const guide = release.read('docs/guides/go.md');
-  const downloads = `https://github.com/${REPOSITORY}/releases/download/${TAG}/`;
-  const install = codeIn(guide, new RegExp(downloads))
-    .replace(downloads, `${pathToFileURL(release.checkout)}/release/`)
-    .replaceAll('linux-x64', `${process.platform}-${process.arch}`);
+  const guide = readPage(release, 'docs/guides/go.md');
+  const system = `${process.platform}-${process.arch}`;
+  const install = codeIn(guide, /releases\/download/).replaceAll('linux-x64', system);
   await inProject(undefined, async ({ dir, env }) => {
     fs.writeFileSync(join(dir, 'ottla_test.go'), release.read('examples/go/ottla_test.go'));
     saveExamples(guide, 'examples/go', dir);
@@ -136,7 +153,7 @@ export async function followWithGo(release: Rehearsal): Promise<void> {
 
 /** GitHub gives a job the archive of the tag, which has no dist/, node_modules or .git. */
 export async function useAction(release: Rehearsal): Promise<void> {
-  const guide = release.read('docs/guides/containers.md');
+  const guide = readPage(release, 'docs/guides/ci.md');
   const [, tag] = new RegExp(`uses: ${REPOSITORY}@(\\S+)`).exec(guide) ?? [];
   await shell(
     release.dir,

@@ -1,7 +1,7 @@
 /**
- * Simulates the services that cannot be installed: GitHub's identity tokens, PyPI's login, and the
- * API of Maven Central, which publishes to a directory here. It also redirects npm and pip: to the
- * local registries for ottla, and to the public ones for all other packages.
+ * Simulates the services that cannot be installed: GitHub's downloads and identity tokens, PyPI's
+ * login, and the API of Maven Central, which publishes to a directory here. It also redirects npm
+ * and pip: to the local registries for ottla, and to the public ones for all other packages.
  */
 import { equal, match } from 'node:assert';
 import { createHash, randomUUID } from 'node:crypto';
@@ -12,14 +12,18 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { buffer, json } from 'node:stream/consumers';
 import { runOrThrow } from '../../support/process';
-import { VERSION } from '../packages/support';
 
-export const MAVEN_PATH = `dev/ottla/ottla/${VERSION}`;
+/** No request goes there. It has a capital letter, which the name of an image must not have. */
+export const REPOSITORY = 'Example/ottla';
+/** It differs from the project's version, so that a line that keeps the old one fails. */
+export const VERSION = '99.1.0';
+export const MAVEN_PATH = `io/github/example/ottla/${VERSION}`;
 export const CREDENTIALS = {
   ACTIONS_ID_TOKEN_REQUEST_TOKEN: 'release',
   CENTRAL_USERNAME: 'owner',
   CENTRAL_PASSWORD: 'secret',
 };
+const DOWNLOADS = `/${REPOSITORY}/releases/download/`;
 const PORTAL = '/api/v1/publisher/';
 
 export class HostedApis {
@@ -28,7 +32,7 @@ export class HostedApis {
   #states = ['FAILED'];
 
   constructor(
-    private readonly dirs: { uploaded: string; published: string; keys: string },
+    private readonly dirs: { releases: string; uploaded: string; published: string; keys: string },
     private readonly local: { npm: string; pypi: string },
   ) {}
 
@@ -39,7 +43,7 @@ export class HostedApis {
         (error) => new Response(`${error}`, { status: 400 }),
       );
       response.writeHead(answer.status, Object.fromEntries(answer.headers));
-      response.end(await answer.text());
+      response.end(Buffer.from(await answer.arrayBuffer()));
     });
     await once(server.listen(0, '127.0.0.1').unref(), 'listening');
     return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -48,6 +52,9 @@ export class HostedApis {
   async #answer(request: IncomingMessage): Promise<Response> {
     const { url = '', headers } = request;
     if (url.startsWith(PORTAL)) return this.#portal(request, url.slice(PORTAL.length));
+    if (url.startsWith(DOWNLOADS)) {
+      return new Response(fs.readFileSync(join(this.dirs.releases, url.slice(DOWNLOADS.length))));
+    }
     if (url === '/identity?job&audience=pypi')
       return Response.json({ value: headers.authorization });
     if (url === '/_/oidc/mint-token') {
@@ -69,21 +76,18 @@ export class HostedApis {
     if (request.headers.authorization !== `Bearer ${token}`)
       return new Response('Invalid token', { status: 401 });
     switch (`${request.method} ${path}`) {
-      case `GET published?namespace=dev.ottla&name=ottla&version=${VERSION}`:
+      case `GET published?namespace=io.github.example&name=ottla&version=${VERSION}`:
         return Response.json({ published: fs.existsSync(this.dirs.published) });
-      case 'POST upload?publishingType=USER_MANAGED':
+      case 'POST upload?publishingType=AUTOMATIC':
         await this.#unpack(request);
         await this.#validate();
-        this.#states = ['VALIDATING', 'VALIDATED'];
+        fs.renameSync(this.dirs.uploaded, this.dirs.published);
+        this.#states = ['PUBLISHING', 'PUBLISHED'];
         return new Response(this.#deployment, { status: 201 });
       case `POST status?id=${this.#deployment}`:
         return Response.json({
           deploymentState: this.#states.length > 1 ? this.#states.shift() : this.#states[0],
         });
-      case `POST deployment/${this.#deployment}`:
-        fs.renameSync(this.dirs.uploaded, this.dirs.published);
-        this.#states = ['PUBLISHING', 'PUBLISHED'];
-        return new Response(null, { status: 204 });
       default:
         return new Response('Not found', { status: 404 });
     }
@@ -120,6 +124,7 @@ export class HostedApis {
     for (const element of ['name', 'description', 'url', 'license', 'developer', 'scm']) {
       match(pom, new RegExp(`<${element}>`));
     }
+    equal(/<groupId>(.*?)</.exec(pom)?.[1], 'io.github.example');
     equal(/<version>(.*?)</.exec(pom)?.[1], VERSION);
   }
 }

@@ -1,6 +1,7 @@
-/** Installs and starts Verdaccio and pypiserver, which have only what is published to them. */
+/** Installs two versions of npm, and Verdaccio and pypiserver, which start without packages. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parse } from 'dot-properties';
 import { stringify } from 'yaml';
 import { cacheDir, installOnce } from '../../support/cache';
 import { freePort } from '../../support/free-port';
@@ -25,6 +26,23 @@ export function installRegistries(): Promise<string | undefined> {
       options,
     );
   });
+}
+
+/** The npm of Node.js 20 and 22, and the newest one. */
+export const NPM_VERSIONS = ['10.9.11', '12.2.3'];
+
+/** Returns a directory for the PATH. It also has a Node.js that is new enough for this npm. */
+export async function installNpm(version: string): Promise<string> {
+  const node = parse(readFileSync(join(ROOT, 'packages/node.properties'), 'utf8'));
+  const nodePackage = node[`${process.platform}-${process.arch}.package`];
+  const dir = cacheDir(`npm-${version}-node-${node.version}`);
+  const failure = await installOnce('npm', dir, async () => {
+    const args = ['install', '--prefix', dir, '--ignore-scripts', '--no-audit'];
+    const packages = [`npm@${version}`, `${nodePackage}@${node.version}`];
+    await runOrThrow('npm', [...args, ...packages], { timeoutMs: 600_000 });
+  });
+  if (failure !== undefined) throw new Error(failure);
+  return join(dir, 'node_modules/.bin');
 }
 
 export interface Registry {

@@ -5,12 +5,10 @@ import { delimiter, join } from 'node:path';
 import { parse } from 'yaml';
 import { QUICK_JVM } from '../../support/apache-kafka';
 import { runOrThrow } from '../../support/process';
-import { dirForAllCases, ROOT, VERSION } from '../packages/support';
-import { CREDENTIALS, HostedApis } from './hosted-apis';
+import { dirForAllCases, ROOT } from '../packages/support';
+import { CREDENTIALS, HostedApis, REPOSITORY, VERSION } from './hosted-apis';
 import { PYTHON_TOOLS, startPypiServer, startVerdaccio } from './registries';
 
-/** No request goes there. It has a capital letter, which the name of an image must not have. */
-export const REPOSITORY = 'Example/ottla';
 export const TAG = `v${VERSION}`;
 const PASSPHRASE = 'rehearsal';
 const GIT = {
@@ -44,8 +42,12 @@ async function copyWorkingTree(dir: string): Promise<void> {
 }
 
 /** Leaves `origin.git` in the place of GitHub, and `checkout` with the tagged commit. */
-async function pushTag(dir: string): Promise<void> {
+async function pushTag(dir: string, hasRegistries: boolean): Promise<void> {
   await copyWorkingTree(join(dir, 'clone'));
+  const registries = { npm: hasRegistries, pypi: hasRegistries, maven: hasRegistries };
+  const settings = { registries, mavenGroup: 'io.github.OWNER' };
+  fs.writeFileSync(join(dir, 'clone/release.json'), JSON.stringify(settings));
+  fs.writeFileSync(join(dir, 'clone/CHANGELOG.md'), '## Unreleased\n');
   const script = `
     git init
     git add .
@@ -86,16 +88,18 @@ function workflowSteps(): Map<string, { run?: string; env?: object } | undefined
 
 export type Rehearsal = Awaited<ReturnType<typeof startRehearsal>>;
 
-/** Creates the tag, and starts empty registries. */
-export async function startRehearsal() {
+/** Creates the tag, and starts empty registries. Without `hasRegistries`, they must stay empty. */
+export async function startRehearsal({ hasRegistries }: { hasRegistries: boolean }) {
   const dir = dirForAllCases('ottla-release-');
   const checkout = join(dir, 'checkout');
   const dirs = {
+    releases: join(dir, 'releases'),
     uploaded: join(dir, 'uploaded'),
     published: join(dir, 'maven'),
     keys: join(dir, 'keys'),
   };
-  await pushTag(dir);
+  fs.mkdirSync(dirs.releases);
+  await pushTag(dir, hasRegistries);
   const npm = await startVerdaccio(dir);
   const pypi = await startPypiServer(dir);
   const hostedUrl = await new HostedApis(dirs, { npm: npm.url, pypi: pypi.url }).listen();
@@ -107,7 +111,8 @@ export async function startRehearsal() {
   };
   const env = {
     ...GIT,
-    PATH: PYTHON_TOOLS + delimiter + process.env.PATH,
+    PATH: [PYTHON_TOOLS, join(ROOT, 'test/release/bin'), process.env.PATH].join(delimiter),
+    RELEASES_DIR: dirs.releases,
     JAVA_TOOL_OPTIONS: QUICK_JVM.join(' '),
     GITHUB_REF_NAME: TAG,
     GITHUB_REPOSITORY: REPOSITORY,
@@ -127,6 +132,9 @@ export async function startRehearsal() {
   return {
     dir,
     checkout,
+    hasRegistries,
+    gitHubUrl: hostedUrl,
+    assetsDir: join(dirs.releases, TAG),
     npmUrl: npm.url,
     npmIndexUrl: hostedUrl,
     pypiServerUrl: pypi.url,
@@ -134,13 +142,14 @@ export async function startRehearsal() {
     mavenDir: dirs.published,
     /** Reads a file of the tagged commit. */
     read: (path: string) => fs.readFileSync(join(checkout, path), 'utf8'),
+    /** Returns the jobs for registries that the outputs of the job `build` switch on. */
+    listRegistryJobs: (): string[] =>
+      fs.readFileSync(env.GITHUB_OUTPUT, 'utf8').match(/^\w+(?==true$)/gm) ?? [],
     /** Runs the release script of a job, with only the secrets that the workflow gives it. */
     runJob(name: string, changes: NodeJS.ProcessEnv = {}): Promise<string> {
       const { run, env: declared = {} } = workflowSteps().get(name) ?? {};
       ok(run, `The job ${name} runs no release script.`);
-      const output = fs.readFileSync(env.GITHUB_OUTPUT, 'utf8');
-      const available = { ...secrets, CENTRAL_DEPLOYMENT: /^deployment=(.+)/.exec(output)?.[1] };
-      const given = Object.entries(available).filter(([variable]) => variable in declared);
+      const given = Object.entries(secrets).filter(([variable]) => variable in declared);
       return shell(checkout, run, { ...env, ...Object.fromEntries(given), ...changes });
     },
     stop: () => Promise.all([npm.server.stop(), pypi.server.stop()]),

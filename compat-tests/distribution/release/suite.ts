@@ -1,41 +1,66 @@
-/** `npm run release:rehearse`: releases ottla to local registries, and installs it from there. */
-import { doesNotMatch, equal, match, ok, rejects } from 'node:assert';
+/** `npm run release:rehearse`: releases ottla without and with registries, and installs it. */
+import { deepEqual, doesNotMatch, equal, match, ok, rejects } from 'node:assert';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { OwnBrokersSuite } from '../../support/suite';
-import { type Case, needs, VERSION } from '../packages/support';
+import { type Case, needs } from '../packages/support';
 import { followWithGo, followWithMaven, followWithNpm, followWithPip, useAction } from './guides';
-import { MAVEN_PATH } from './hosted-apis';
-import { installRegistries } from './registries';
-import { REPOSITORY, type Rehearsal, shell, startRehearsal, TAG } from './rehearsal';
+import { MAVEN_PATH, REPOSITORY, VERSION } from './hosted-apis';
+import { installRegistries, NPM_VERSIONS } from './registries';
+import { type Rehearsal, shell, startRehearsal, TAG } from './rehearsal';
 
 const HOME_PAGE = `https://github.com/${REPOSITORY}`;
-let started: Rehearsal | undefined;
-let published: Promise<Rehearsal> | undefined;
+const started: Rehearsal[] = [];
 
-async function publish(): Promise<Rehearsal> {
-  const release = await startRehearsal();
-  started = release;
-  for (const job of ['build', 'validate-wheel', 'validate-jar']) await release.runJob(job);
-  equal((await fetch(`${release.npmUrl}/ottla`)).status, 404);
-  equal((await fetch(`${release.pipIndexUrl}ottla/`)).status, 404);
-  ok(!fs.existsSync(release.mavenDir), 'The validation has published the jar.');
-  for (const job of ['npm', 'pypi', 'maven', 'github']) await release.runJob(job);
+async function publishOnGitHub(): Promise<Rehearsal> {
+  const release = await startRehearsal({ hasRegistries: false });
+  started.push(release);
+  await release.runJob('build');
+  // On GitHub, the job `package-tests` builds the archives.
+  await shell(release.checkout, 'npm run package -- archive');
+  for (const job of ['github', 'action-tag']) await release.runJob(job);
+  deepEqual(release.listRegistryJobs(), []);
   return release;
 }
 
+/** Two registries fail at first. That must stop neither the third one nor their own rerun. */
+async function publishEverywhere(): Promise<Rehearsal> {
+  const release = await startRehearsal({ hasRegistries: true });
+  started.push(release);
+  const { runJob } = release;
+  for (const job of ['build', 'github', 'action-tag']) await runJob(job);
+  deepEqual(release.listRegistryJobs(), ['npm', 'pypi', 'maven']);
+  await rejects(runJob('npm', { NPM_URL: 'http://127.0.0.1:1' }), /fetch failed/);
+  const otherWorkflow = { ACTIONS_ID_TOKEN_REQUEST_TOKEN: 'other' };
+  await rejects(runJob('pypi', otherWorkflow), /Add the trusted publisher/);
+  for (const job of ['maven', 'pypi', 'npm']) await runJob(job);
+  return release;
+}
+
+type Checks = Record<string, (release: Rehearsal) => Promise<unknown>>;
+
 /** The first case that runs makes the release. */
-const afterRelease = (name: string, check: (release: Rehearsal) => Promise<unknown>): Case => ({
-  name,
-  async run() {
-    published ??= publish();
-    await check(await published);
-  },
-});
+function createCases(prefix: string, publish: () => Promise<Rehearsal>, checks: Checks): Case[] {
+  let published: Promise<Rehearsal> | undefined;
+  return Object.entries(checks).map(([name, check]) => ({
+    name: `${prefix}: ${name}`,
+    async run() {
+      published ??= publish();
+      await check(await published);
+    },
+  }));
+}
+
+async function checkAssets({ assetsDir }: Rehearsal): Promise<void> {
+  const output = await shell(assetsDir, 'sha256sum --check SHA256SUMS');
+  for (const ending of ['.tgz', '.whl', '.jar', '.pom', '.tar.gz']) {
+    ok(output.includes(`${ending}: OK`), `The release has no ${ending} file.`);
+  }
+}
 
 function checkFirstPage({ checkout }: Rehearsal, page: string, installation: RegExp): void {
   match(page, installation);
-  doesNotMatch(page, /\]\((?!https?:|#)|before-release|OWNER/);
+  doesNotMatch(page, /\]\((?!https?:|#)|no release yet|OWNER/);
   const links = [...page.matchAll(new RegExp(`${REPOSITORY}/(?:blob/)?${TAG}/([\\w./-]+)`, 'g'))];
   ok(links.length > 0, 'The page has no link to the repository.');
   for (const [link, path = ''] of links)
@@ -60,24 +85,34 @@ async function checkPages(release: Rehearsal): Promise<void> {
 }
 
 async function repeatJobs({ runJob }: Rehearsal): Promise<void> {
-  for (const job of ['validate-jar', 'npm', 'pypi', 'maven']) match(await runJob(job), /already/);
-  await runJob('github');
+  for (const job of ['github', 'npm', 'pypi', 'maven']) match(await runJob(job), /already/);
+  await runJob('action-tag');
 }
 
 async function makeMistakes({ runJob, checkout }: Rehearsal): Promise<void> {
   await rejects(runJob('build', { GITHUB_REF_NAME: 'v0.0.1' }), /create the tag with/);
   await rejects(runJob('build', { GITHUB_REPOSITORY: 'example/ottla' }), /Check the git remote/);
-  await rejects(runJob('validate-jar', { CENTRAL_PASSWORD: '' }), /CENTRAL_PASSWORD is not set/);
-  await rejects(runJob('validate-jar', { CENTRAL_PASSWORD: 'wrong' }), /Check CENTRAL_USERNAME/);
-  const otherWorkflow = { ACTIONS_ID_TOKEN_REQUEST_TOKEN: 'other' };
-  await rejects(runJob('validate-wheel', otherWorkflow), /Add the trusted publisher/);
+  await rejects(runJob('maven', { CENTRAL_PASSWORD: '' }), /CENTRAL_PASSWORD is not set/);
+  await rejects(runJob('maven', { CENTRAL_PASSWORD: 'wrong' }), /Check CENTRAL_USERNAME/);
+  fs.appendFileSync(join(checkout, `release/ottla-${VERSION}-py3-none-any.whl`), 'changed');
+  await rejects(runJob('pypi'), /different contents/);
   fs.appendFileSync(join(checkout, `release/ottla-${VERSION}.tgz`), 'changed');
   await rejects(runJob('npm'), /different contents/);
 }
 
 const DOCUMENT_TESTS = `
-  npx biome check package.json
+  npx biome check package.json scripts/release
   npx jest --no-watchman --cacheDirectory ../jest-cache -i test/tidy test/release/documents`;
+
+const COMMON_CHECKS: Checks = {
+  'the tagged commit passes the tests of the documents': ({ checkout }) =>
+    shell(checkout, DOCUMENT_TESTS),
+  'the first tests of the README and the Node.js guide pass with each npm': async (release) => {
+    for (const version of NPM_VERSIONS) await followWithNpm(release, version);
+  },
+  'the first test of the pytest guide passes': followWithPip,
+  'the first test of the JUnit guide passes': (release) => followWithMaven(release, 'junit'),
+};
 
 export const suite: OwnBrokersSuite = {
   name: 'release',
@@ -85,24 +120,22 @@ export const suite: OwnBrokersSuite = {
   missing: async () =>
     (await needs('git', 'gpg', 'python3', 'mvn', 'jar', 'go', 'curl')()) ?? installRegistries(),
   cases: [
-    afterRelease('the published pages say how to install, and link to the tag', checkPages),
-    afterRelease('the tagged commit passes the tests of the documents', ({ checkout }) =>
-      shell(checkout, DOCUMENT_TESTS),
-    ),
-    afterRelease('the first tests of the README and the Node.js guide pass', followWithNpm),
-    afterRelease('the first test of the pytest guide passes', followWithPip),
-    afterRelease('the first test of the JUnit guide passes', (release) =>
-      followWithMaven(release, 'junit'),
-    ),
-    afterRelease('the first test of the Spring Boot guide passes', (release) =>
-      followWithMaven(release, 'spring-boot'),
-    ),
-    afterRelease('the first test of the Go guide passes', followWithGo),
-    afterRelease('the action starts a broker from the tag that its guide names', useAction),
-    afterRelease('a job that runs again skips what is published', repeatJobs),
-    afterRelease('a wrong tag, account or package fails with advice', makeMistakes),
+    ...createCases('GitHub alone', publishOnGitHub, {
+      'the release has each package and its checksum': checkAssets,
+      ...COMMON_CHECKS,
+      'the first test of the Go guide passes': followWithGo,
+      'the action starts a broker from the tag that its guide names': useAction,
+    }),
+    ...createCases('all registries', publishEverywhere, {
+      'the published pages say how to install, and link to the tag': checkPages,
+      ...COMMON_CHECKS,
+      'the first test of the Spring Boot guide passes': (release) =>
+        followWithMaven(release, 'spring-boot'),
+      'a job that runs again skips what is published': repeatJobs,
+      'a wrong tag, account or package fails with advice': makeMistakes,
+    }),
   ],
   async end() {
-    await started?.stop();
+    await Promise.all(started.map((release) => release.stop()));
   },
 };

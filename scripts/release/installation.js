@@ -1,0 +1,176 @@
+/**
+ * The installation instructions for a release, as Markdown. Each package comes from its registry if
+ * the release publishes there, otherwise from GitHub, and before the first release from a clone.
+ * support.js describes the fields of a release.
+ */
+
+const FENCE = '```';
+
+const formatCode = (language, ...lines) => [FENCE + language, ...lines, FENCE].join('\n');
+const isPublished = ({ repository }) => repository !== null;
+const getOwner = (repository) => repository.split('/')[0].toLowerCase();
+
+/** The tag that follows the newest release of a major version. Users of the action name it. */
+const getMajorTag = (version) => `v${version.split('.')[0]}`;
+
+/**
+ * Docker never looks for `localhost/ottla` on Docker Hub, where the name is not ours. The last part
+ * is `ottla` in any repository, because ottla recognizes it in compose files.
+ */
+function getImage(release) {
+  return isPublished(release) ? `ghcr.io/${getOwner(release.repository)}/ottla` : 'localhost/ottla';
+}
+
+/** Testcontainers takes a tag for a version of Confluent's image, and requires 8 or higher. */
+function listVersionedImages(release) {
+  const image = getImage(release);
+  return [`${image}:${release.version}`, `${image}:8${release.version}`];
+}
+
+function getDownloadUrl({ repository, version }, file) {
+  return `https://github.com/${repository}/releases/download/v${version}/${file}`;
+}
+
+function describeBuild(target) {
+  const command = `npm ci && npm run package -- ${target}`;
+  return `ottla has no release yet. Run \`${command}\` in a clone, and then:`;
+}
+
+function describeNpm(release) {
+  if (release.registries.npm) return [formatCode('sh', 'npm install -D ottla')];
+  const file = `ottla-${release.version}.tgz`;
+  // npm 12 refuses a dependency that is a URL, also in `npm ci`.
+  const install = `npm install -D ./${file}`;
+  // GitHub's .gitignore for Node.js has *.tgz.
+  const advice = `Commit that file with \`git add -f ${file}\`, because \`npm ci\` needs it.`;
+  if (isPublished(release)) {
+    return [formatCode('sh', `curl -fsSLO ${getDownloadUrl(release, file)}`, install), advice];
+  }
+  const copy = `cp path/to/clone/release/${file} .`;
+  return [describeBuild('npm'), formatCode('sh', copy, install), advice];
+}
+
+function describePip(release) {
+  if (release.registries.pypi) return [formatCode('sh', 'pip install ottla')];
+  const file = `ottla-${release.version}-py3-none-any.whl`;
+  if (isPublished(release)) {
+    return [
+      formatCode('sh', `pip install "ottla @ ${getDownloadUrl(release, file)}"`),
+      'The quoted string also works in `requirements.txt`.',
+    ];
+  }
+  return [describeBuild('wheel'), formatCode('sh', `pip install path/to/clone/release/${file}`)];
+}
+
+function describeMaven(release) {
+  const { mavenGroup, version } = release;
+  const dependency = formatCode(
+    'xml',
+    '<dependency>',
+    `  <groupId>${mavenGroup}</groupId>`,
+    '  <artifactId>ottla</artifactId>',
+    `  <version>${version}</version>`,
+    '  <scope>test</scope>',
+    '</dependency>',
+  );
+  const gradle = `With Gradle, that is \`testImplementation("${mavenGroup}:ottla:${version}")\``;
+  if (release.registries.maven) return [dependency, `${gradle}.`];
+  return [
+    ...describeLocalJar(release),
+    'Add the dependency to your project:',
+    dependency,
+    `${gradle} and the repository \`mavenLocal()\`.`,
+  ];
+}
+
+function describeLocalJar(release) {
+  const jar = `ottla-${release.version}.jar`;
+  const pom = `ottla-${release.version}.pom`;
+  const install = `mvn install:install-file -Dfile=${jar} -DpomFile=${pom}`;
+  if (!isPublished(release)) return [describeBuild('jar'), formatCode('sh', 'cd release', install)];
+  const downloads = [jar, pom].map((file) => `curl -fsSLO ${getDownloadUrl(release, file)}`);
+  return [
+    'Install the jar in the local Maven repository of each machine, also in CI:',
+    formatCode('sh', ...downloads, install),
+  ];
+}
+
+function describeArchive(release) {
+  const dir = `ottla-${release.version}-linux-x64`;
+  const addToPath = [`export PATH="$PWD/${dir}:$PATH"`, 'ottla --version'];
+  const systems =
+    'Instead of `linux-x64`, you may need `linux-arm64`, or on macOS `darwin-arm64` or ' +
+    '`darwin-x64`. For Windows, the name ends in `windows-x64.zip`.';
+  if (isPublished(release)) {
+    const download = `curl -fsSL ${getDownloadUrl(release, `${dir}.tar.gz`)} | tar -xz`;
+    return [formatCode('sh', download, ...addToPath), systems];
+  }
+  const unpack = `tar -xzf path/to/clone/release/${dir}.tar.gz`;
+  return [describeBuild('archive'), formatCode('sh', unpack, ...addToPath), systems];
+}
+
+function describeImage(release) {
+  const image = getImage(release);
+  if (isPublished(release)) return [`The image for amd64 and arm64 is \`${image}\`.`];
+  const tags = [image, ...listVersionedImages(release)].map((tag) => `-t ${tag}`);
+  return [
+    'ottla has no release yet, so build the image in a clone:',
+    formatCode('sh', `docker build ${tags.join(' ')} .`),
+  ];
+}
+
+function describeCi(release) {
+  if (isPublished(release)) {
+    return [
+      "The action's tag follows the newest release of its major version, which before 1.0 can " +
+        `include breaking changes. To stay on one release, write \`@v${release.version}\`.`,
+    ];
+  }
+  return [
+    'ottla has no release yet. Replace `OWNER/ottla` with your copy of the repository, and ' +
+      '`localhost/ottla` with an image that you have pushed to your own registry.',
+  ];
+}
+
+/** The keys are the names in `<!-- install: NAME -->`. Each function returns paragraphs. */
+const INSTRUCTIONS = {
+  npm: describeNpm,
+  pip: describePip,
+  maven: describeMaven,
+  archive: describeArchive,
+  image: describeImage,
+  ci: describeCi,
+};
+
+function describeInstallation(name, release) {
+  if (Object.hasOwn(INSTRUCTIONS, name)) return INSTRUCTIONS[name](release).join('\n\n');
+  const names = Object.keys(INSTRUCTIONS).join(', ');
+  throw new Error(`There is no block "install: ${name}". Choose from: ${names}.`);
+}
+
+/**
+ * The exact strings with which examples and build files refer to a release. A string comes before
+ * those that are a part of it.
+ */
+function listReferences(release) {
+  const { version, repository, registries, mavenGroup } = release;
+  return [
+    ...listVersionedImages(release),
+    getImage(release),
+    isPublished(release) ? `${repository}@${getMajorTag(version)}` : 'OWNER/ottla@main',
+    // If the project lacks the package, plain npx downloads whatever has that name on npm.
+    registries.npm ? 'npx ottla' : 'npx --no-install ottla',
+    `${mavenGroup}:ottla:${version}`,
+    `<groupId>${mavenGroup}</groupId>`,
+    `<ottla.version>${version}</ottla.version>`,
+  ];
+}
+
+module.exports = {
+  describeInstallation,
+  getImage,
+  getMajorTag,
+  getOwner,
+  listReferences,
+  listVersionedImages,
+};
