@@ -77,58 +77,6 @@ jobs:
       contents: read
     uses: ./.github/workflows/image.yml
 
-  # Each image is built on its own kind of processor, because it contains compiled code.
-  image:
-    needs: [build, checks, package-tests, image-tests]
-    strategy:
-      matrix:
-        include:
-          - { arch: amd64, os: ubuntu-24.04 }
-          - { arch: arm64, os: ubuntu-24.04-arm }
-    runs-on: ${{ matrix.os }}
-    timeout-minutes: 20
-    permissions:
-      contents: read
-      packages: write
-    env:
-      VERSION: ${{ needs.build.outputs.version }}
-      TAG: ${{ needs.build.outputs.image }}:${{ needs.build.outputs.version }}-${{ matrix.arch }}
-    steps:
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
-        with:
-          persist-credentials: false
-      - name: Build
-        run: |
-          docker build --tag "$TAG" \
-            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
-            --label "org.opencontainers.image.revision=$GITHUB_SHA" \
-            --label "org.opencontainers.image.version=$VERSION" .
-      - name: Push
-        run: |
-          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
-          docker push "$TAG"
-        env:
-          TOKEN: ${{ github.token }}
-
-  image-tags:
-    needs: image
-    runs-on: ubuntu-24.04
-    timeout-minutes: 10
-    permissions:
-      contents: read
-      packages: write
-    steps:
-      # It keeps its credentials, because the script uses the repository's tags.
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
-      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
-        with:
-          node-version: 24
-          package-manager-cache: false
-      - run: docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
-        env:
-          TOKEN: ${{ github.token }}
-      - run: node scripts/release/publish.js image-tags
-
   github:
     needs: [checks, package-tests, image-tests]
     runs-on: ubuntu-24.04
@@ -168,6 +116,58 @@ jobs:
           node-version: 24
           package-manager-cache: false
       - run: node scripts/release/publish.js action-tag
+
+  # Each image is built on its own kind of processor, because it contains compiled code.
+  image:
+    needs: [build, github]
+    strategy:
+      matrix:
+        include:
+          - { arch: amd64, os: ubuntu-24.04 }
+          - { arch: arm64, os: ubuntu-24.04-arm }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    permissions:
+      contents: read
+      packages: write
+    env:
+      VERSION: ${{ needs.build.outputs.version }}
+      TAG: ${{ needs.build.outputs.image }}:${{ needs.build.outputs.version }}-${{ matrix.arch }}
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with:
+          persist-credentials: false
+      - name: Build
+        run: |
+          docker build --tag "$TAG" \
+            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
+            --label "org.opencontainers.image.revision=$GITHUB_SHA" \
+            --label "org.opencontainers.image.version=$VERSION" .
+      - name: Push, unless an earlier run has
+        run: |
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
+          docker manifest inspect "$TAG" > /dev/null || docker push "$TAG"
+        env:
+          TOKEN: ${{ github.token }}
+
+  image-tags:
+    needs: image
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: read
+      packages: write
+    steps:
+      # It keeps its credentials, because the script uses the repository's tags.
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - run: docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
+        env:
+          TOKEN: ${{ github.token }}
+      - run: node scripts/release/publish.js image-tags
 
   # No job needs one of the three below, so a registry that fails stops nothing else.
   # Trusted publishing needs npm 11.5.1 or newer, which Node.js 24 includes.

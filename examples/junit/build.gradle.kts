@@ -1,8 +1,8 @@
 plugins { java }
 
 repositories {
+    mavenLocal { content { includeModuleByRegex(".*", "ottla") } }
     mavenCentral()
-    mavenLocal()
 }
 
 dependencies {

@@ -24,7 +24,7 @@ const SECTIONS = {
 
 /**
  * Whether no tag that starts with `prefix` has a higher version. The rerun of an old release must
- * not move `latest` or the action's tag back.
+ * not move the image's tag `latest` or the action's tag back.
  */
 function isHighestVersion(prefix = 'v') {
   const tags = git('ls-remote', '--tags', '--refs', '--sort=-v:refname', 'origin', `${prefix}*`);
@@ -54,14 +54,12 @@ function readReleaseState() {
 function createRelease() {
   const state = readReleaseState();
   if (state === 'published') return console.log(`GitHub has ${version} already.`);
-  if (state === 'missing') {
-    const text = ['--title', `ottla ${version}`, '--notes', formatNotes()];
-    run('gh', ['release', 'create', TAG, '--draft', '--verify-tag', ...text]);
-  }
+  // gh uploads into a draft and then publishes it, so a cancelled job can leave one behind.
+  if (state === 'draft') run('gh', ['release', 'delete', TAG, '--yes']);
   writeChecksums(RELEASE_DIR);
   const files = fs.readdirSync(RELEASE_DIR).map((name) => join(RELEASE_DIR, name));
-  run('gh', ['release', 'upload', TAG, '--clobber', ...files]);
-  run('gh', ['release', 'edit', TAG, '--draft=false', `--latest=${isHighestVersion()}`]);
+  const options = ['--verify-tag', `--latest=${isHighestVersion()}`, `--notes=${formatNotes()}`];
+  run('gh', ['release', 'create', TAG, ...options, ...files]);
 }
 
 function moveActionTag() {

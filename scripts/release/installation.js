@@ -7,7 +7,7 @@
 const FENCE = '```';
 
 const formatCode = (language, ...lines) => [FENCE + language, ...lines, FENCE].join('\n');
-const isPublished = ({ repository }) => repository !== null;
+const isOnGitHub = ({ repository }) => repository !== null;
 const getOwner = (repository) => repository.split('/')[0].toLowerCase();
 
 /** The tag that follows the newest release of a major version. Users of the action name it. */
@@ -18,7 +18,7 @@ const getMajorTag = (version) => `v${version.split('.')[0]}`;
  * is `ottla` in any repository, because ottla recognizes it in compose files.
  */
 function getImage(release) {
-  return isPublished(release) ? `ghcr.io/${getOwner(release.repository)}/ottla` : 'localhost/ottla';
+  return isOnGitHub(release) ? `ghcr.io/${getOwner(release.repository)}/ottla` : 'localhost/ottla';
 }
 
 /** Testcontainers takes a tag for a version of Confluent's image, and requires 8 or higher. */
@@ -43,7 +43,7 @@ function describeNpm(release) {
   const install = `npm install -D ./${file}`;
   // GitHub's .gitignore for Node.js has *.tgz.
   const advice = `Commit that file with \`git add -f ${file}\`, because \`npm ci\` needs it.`;
-  if (isPublished(release)) {
+  if (isOnGitHub(release)) {
     return [formatCode('sh', `curl -fsSLO ${getDownloadUrl(release, file)}`, install), advice];
   }
   const copy = `cp path/to/clone/release/${file} .`;
@@ -53,7 +53,7 @@ function describeNpm(release) {
 function describePip(release) {
   if (release.registries.pypi) return [formatCode('sh', 'pip install ottla')];
   const file = `ottla-${release.version}-py3-none-any.whl`;
-  if (isPublished(release)) {
+  if (isOnGitHub(release)) {
     return [
       formatCode('sh', `pip install "ottla @ ${getDownloadUrl(release, file)}"`),
       'The quoted string also works in `requirements.txt`.',
@@ -79,7 +79,7 @@ function describeMaven(release) {
     ...describeLocalJar(release),
     'Add the dependency to your project:',
     dependency,
-    `${gradle} and the repository \`mavenLocal()\`.`,
+    `${gradle}, with \`mavenLocal()\` as the first repository.`,
   ];
 }
 
@@ -87,7 +87,7 @@ function describeLocalJar(release) {
   const jar = `ottla-${release.version}.jar`;
   const pom = `ottla-${release.version}.pom`;
   const install = `mvn install:install-file -Dfile=${jar} -DpomFile=${pom}`;
-  if (!isPublished(release)) return [describeBuild('jar'), formatCode('sh', 'cd release', install)];
+  if (!isOnGitHub(release)) return [describeBuild('jar'), formatCode('sh', 'cd release', install)];
   const downloads = [jar, pom].map((file) => `curl -fsSLO ${getDownloadUrl(release, file)}`);
   return [
     'Install the jar in the local Maven repository of each machine, also in CI:',
@@ -101,7 +101,7 @@ function describeArchive(release) {
   const systems =
     'Instead of `linux-x64`, you may need `linux-arm64`, or on macOS `darwin-arm64` or ' +
     '`darwin-x64`. For Windows, the name ends in `windows-x64.zip`.';
-  if (isPublished(release)) {
+  if (isOnGitHub(release)) {
     const download = `curl -fsSL ${getDownloadUrl(release, `${dir}.tar.gz`)} | tar -xz`;
     return [formatCode('sh', download, ...addToPath), systems];
   }
@@ -111,7 +111,7 @@ function describeArchive(release) {
 
 function describeImage(release) {
   const image = getImage(release);
-  if (isPublished(release)) return [`The image for amd64 and arm64 is \`${image}\`.`];
+  if (isOnGitHub(release)) return [`The image for amd64 and arm64 is \`${image}\`.`];
   const tags = [image, ...listVersionedImages(release)].map((tag) => `-t ${tag}`);
   return [
     'ottla has no release yet, so build the image in a clone:',
@@ -120,7 +120,7 @@ function describeImage(release) {
 }
 
 function describeCi(release) {
-  if (isPublished(release)) {
+  if (isOnGitHub(release)) {
     return [
       "The action's tag follows the newest release of its major version, which before 1.0 can " +
         `include breaking changes. To stay on one release, write \`@v${release.version}\`.`,
@@ -157,7 +157,7 @@ function listReferences(release) {
   return [
     ...listVersionedImages(release),
     getImage(release),
-    isPublished(release) ? `${repository}@${getMajorTag(version)}` : 'OWNER/ottla@main',
+    isOnGitHub(release) ? `${repository}@${getMajorTag(version)}` : 'OWNER/ottla@main',
     // If the project lacks the package, plain npx downloads whatever has that name on npm.
     registries.npm ? 'npx ottla' : 'npx --no-install ottla',
     `${mavenGroup}:ottla:${version}`,

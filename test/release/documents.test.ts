@@ -16,7 +16,7 @@ const FIRST = {
 };
 const UNRELEASED = { ...FIRST, repository: null, mavenGroup: 'dev.ottla' };
 const LATER = {
-  version: '10.2.0',
+  version: '1000.2.0',
   repository: 'Bob/ottla',
   registries: { npm: true, pypi: true, maven: true },
   mavenGroup: 'org.example',
@@ -26,7 +26,7 @@ const USER_TEXT = [
   ...['docs/guides', 'docs/reference'].flatMap((dir) =>
     readdirSync(join(ROOT, dir)).map((name) => `${dir}/${name}`),
   ),
-  ...['.', 'docs', 'packages/python', 'packages/java'].map((dir) => `${dir}/README.md`),
+  ...['.', 'docs', 'packages/python'].map((dir) => `${dir}/README.md`),
   ...['junit', 'quarkus', 'spring-boot'].map((name) => `examples/${name}/pom.xml`),
   'examples/junit/build.gradle.kts',
   'examples/spring-boot/build.gradle',
@@ -41,12 +41,12 @@ function findLines(release: object, pattern: RegExp): string[] {
 }
 
 test.each([
-  ['uses: OWNER/ottla@main', 'uses: Bob/ottla@v10'],
-  ['image: localhost/ottla:0.1.0', 'image: ghcr.io/bob/ottla:10.2.0'],
+  ['uses: OWNER/ottla@main', 'uses: Bob/ottla@v1000'],
+  ['image: localhost/ottla:0.1.0', 'image: ghcr.io/bob/ottla:1000.2.0'],
   ['docker run --name ottla localhost/ottla', 'docker run --name ottla ghcr.io/bob/ottla'],
-  ['KafkaContainer("localhost/ottla:80.1.0")', 'KafkaContainer("ghcr.io/bob/ottla:810.2.0")'],
+  ['KafkaContainer("localhost/ottla:80.1.0")', 'KafkaContainer("ghcr.io/bob/ottla:81000.2.0")'],
   ['npx --no-install ottla start', 'npx ottla start'],
-  ['"dev.ottla:ottla:0.1.0"', '"org.example:ottla:10.2.0"'],
+  ['"dev.ottla:ottla:0.1.0"', '"org.example:ottla:1000.2.0"'],
   ['import dev.ottla.Ottla;', 'import dev.ottla.Ottla;'],
   ['since ottla 0.1.0, <version>0.1.0</version>', 'since ottla 0.1.0, <version>0.1.0</version>'],
 ])('two releases turn %j into %j', (before, after) => {
@@ -62,7 +62,7 @@ test('after a release, no page has a placeholder or an old version, or says to b
   const outdated = [
     /OWNER\/|localhost\/ottla|no release yet|--no-install/,
     /npm pack\b|npm run package|install-file/,
-    new RegExp(`ottla\\S*${latest.version.replaceAll('.', '\\.')}`),
+    new RegExp(`ottla\\S*(?<!\\d)8?${latest.version.replaceAll('.', '\\.')}`),
     new RegExp(`${latest.mavenGroup}[:<]`),
   ];
   expect(outdated.flatMap((pattern) => findLines(LATER, pattern))).toEqual([]);

@@ -72,7 +72,7 @@ describe('npm', () => {
 describe('GitHub', () => {
   const download = () => fs.readFileSync(join(cwd, 'v0.9.0/ottla-0.9.0.tgz'), 'utf8');
 
-  test('a rerun completes the draft of a failed attempt', async () => {
+  test('a rerun replaces the draft of a failed attempt', async () => {
     fs.mkdirSync(join(cwd, 'v0.9.0.draft'));
     write('v0.9.0.draft/ottla-0.9.0.tgz', 'the pa');
     await runStep('github');

@@ -16,6 +16,8 @@ import {
   VERSION,
 } from './support';
 
+const { mavenGroup } = require('../../../scripts/release/latest.json');
+
 const read = (...path: string[]): string => readFileSync(join(...path), 'utf8');
 const filesIn = (dir: string): string[] => readdirSync(dir, { recursive: true, encoding: 'utf8' });
 const FILES = join(ROOT, 'build/ottla');
@@ -164,7 +166,7 @@ export const parts = [
   part(
     needs('unzip', 'shasum', 'mvn'),
     unpacked('jar', 'the jar has the version and all licenses', async (cwd) => {
-      const properties = read(cwd, 'META-INF/maven/dev.ottla/ottla/pom.properties');
+      const properties = read(cwd, `META-INF/maven/${mavenGroup}/ottla/pom.properties`);
       ok(properties.split('\n').includes(`version=${VERSION}`), properties);
       await runOrThrow('unzip', ['-q', 'dev/ottla/ottla.zip', '-d', 'app'], { cwd });
       checkVersionAndLicenses(join(cwd, 'app'));

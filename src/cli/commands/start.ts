@@ -93,7 +93,8 @@ async function finishSingleNodeStart(
     const settings = new Settings(toSettings(node.setup.plan));
     const dirs = options.memory ? [] : logDirs(disk, settings).all;
     // npm and npx set this variable. Their users may not have `ottla` on the PATH.
-    const command = process.env.npm_command === undefined ? 'ottla' : 'npx ottla';
+    // In another directory, plain npx would download whatever has that name on npm.
+    const command = process.env.npm_command === undefined ? 'ottla' : 'npx --no-install ottla';
     const httpLines = formatHttpLines(node);
     printLine(loadBanner().formatBanner({ listeners, dirs, files, command, httpLines }));
   } else if (!options.json) {

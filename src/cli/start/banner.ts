@@ -17,7 +17,7 @@ interface BannerOptions {
   /** The log directories. There are none if the data is in memory. */
   readonly dirs: readonly string[];
   readonly files: ClientFiles | undefined;
-  /** How the user runs ottla, for example `npx ottla`. */
+  /** How the user runs ottla, for example `npx --no-install ottla`. */
   readonly command: string;
   /** The lines about the HTTP port. */
   readonly httpLines?: readonly string[];
