@@ -64,6 +64,7 @@ import { suite as prometheus } from './tools/prometheus/suite';
 import { suite as registryAvro } from './tools/registry/avro';
 import { suite as registryProtoc } from './tools/registry/protobuf';
 import { suites as serializers } from './tools/registry/serializers';
+import { suite as tour } from './tools/tour/suite';
 
 const SUITES: readonly AnySuite[] = [
   apacheKafka,
@@ -119,6 +120,7 @@ const SUITES: readonly AnySuite[] = [
   streams,
   streamsGroups.onKafka,
   streamsGroups.onOttla,
+  tour,
   ...windows,
 ];
 const SCHEDULE: readonly { name: string; scope: string; load: string }[] = require('./schedule');

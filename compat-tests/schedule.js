@@ -52,6 +52,7 @@ const ROWS = [
   ['site', 'ci', 'computes', 70, 50],
   ['facts', 'all', 'computes', 40, 13],
   ['commands', 'ci', 'computes', 73, 40],
+  ['tour', 'ci', 'computes', 148, 35],
   ['kafka-tools', 'ci', 'computes', 357, 116],
   ['registry-protoc', 'ci', 'computes', 16, 10],
   ['registry-avro', 'ci', 'computes', 23, 14],

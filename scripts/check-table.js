@@ -11,7 +11,7 @@ module.exports = {
     'test/tools/explain test/cli test/tools/console test/testing commands diagnoses',
   'src/base/': 'slow simulation',
   'src/broker/': 'test/broker test/server test/testing simulation chaos cluster',
-  'src/cli/': 'test/cli test/tools/endpoints commands install api',
+  'src/cli/': 'test/cli test/tools/endpoints commands tour install api',
   'src/client/':
     'test/tools/admin test/broker test/raft test/replication simulation chaos security',
   'src/cli/shared/': 'test/cli test/tools/endpoints commands',
@@ -122,6 +122,7 @@ module.exports = {
   'compat-tests/tools/prometheus/': 'prometheus',
   'compat-tests/tools/registry/':
     'registry-avro registry-protoc registry-serializers registry-serializers-go',
+  'compat-tests/tools/tour/': 'tour',
   'examples/': 'examples',
   'examples/clients/': 'clients',
   'examples/go/': 'packages',
@@ -131,6 +132,7 @@ module.exports = {
   'examples/quarkus/': 'packages',
   'examples/production-settings/': 'production-settings',
   'examples/pytest/': 'packages',
+  'examples/tour/': 'tour',
   'packages/': 'packages api',
 
   'api/': 'test/testing/helpers api',
