@@ -10,15 +10,17 @@ import { createSidebar } from '../sidebar.js';
 const iconBase64 = readFileSync(new URL('../../web/icon.svg', import.meta.url), 'base64');
 const iconUrl = `data:image/svg+xml;base64,${iconBase64}`;
 
-/**
- * Vite looks for Vue only in the directories above docs/. Node.js finds it when it renders the
- * compiled pages, because they are in site/. For the browser, VitePress resolves Vue itself.
- */
-const externalVue = {
-  name: 'external-vue',
+/** Vite looks for packages only in the directories above docs/, but ours are in site/. */
+const sitePackages = {
+  name: 'site-packages',
   enforce: 'pre',
+  // Node.js finds Vue when it renders the compiled pages, because they are in site/.
   resolveId: (id, _importer, { ssr }) =>
     ssr && /^vue($|\/)/.test(id) ? { id, external: true } : null,
+  // The development server cannot bundle VitePress's dependencies in advance, and would warn.
+  configResolved({ optimizeDeps }) {
+    optimizeDeps.include = ['vue'];
+  },
 };
 
 export default defineConfig({
@@ -40,7 +42,7 @@ export default defineConfig({
     search,
   },
   vite: {
-    plugins: [externalVue],
+    plugins: [sitePackages],
     // The search index is one large file, which loads only when the search opens.
     build: { chunkSizeWarningLimit: 1500 },
   },
