@@ -275,15 +275,13 @@ describe('the package', () => {
     expect(running.map(([path]) => path)).toEqual([]);
   });
 
-  test.each(['.', 'site'])(
-    'has a lock file in %s that refers only to the public registry',
-    (dir) => {
-      const hosts = Object.values<Locked>(
-        JSON.parse(read(`${dir}/package-lock.json`)).packages,
-      ).flatMap(({ resolved }) => (resolved === undefined ? [] : [new URL(resolved).host]));
-      expect([...new Set(hosts)].filter((host) => host !== 'registry.npmjs.org')).toEqual([]);
-    },
-  );
+  test.each(['.', 'site'])('has a lock file in %s with only the public registry', (dir) => {
+    const lockFile = JSON.parse(read(`${dir}/package-lock.json`));
+    const hosts = Object.values<Locked>(lockFile.packages).flatMap(({ resolved }) =>
+      resolved === undefined ? [] : [new URL(resolved).host],
+    );
+    expect([...new Set(hosts)].filter((host) => host !== 'registry.npmjs.org')).toEqual([]);
+  });
 });
 
 test.each(['npm ci && npm start', 'npm ci && npm test'])(
@@ -355,6 +353,11 @@ test('the messages of ottla that the troubleshooting guide quotes exist in the s
     texts.some((text) => quote.split('…').every((part) => text.includes(part)));
   expect(quotes).not.toEqual([]);
   expect(quotes.filter((quote) => !exists(quote))).toEqual([]);
+});
+
+test('neither a message nor the console suggests an npx command that could download ottla', () => {
+  const paths = [...filesBelow('src'), ...filesBelow('web')];
+  expect(paths.filter((path) => /npx (ottla|\$\{)/.test(read(path)))).toEqual([]);
 });
 
 test('documents and comments mention only files that exist', () => {

@@ -35,7 +35,7 @@ export function RegistrySetupHelp() {
   return (
     <>
       <p>Start the console with the address of your registry:</p>
-      <Code text={`npx ${command}`} label="Copy the command" />
+      <Code text={command} label="Copy the command" />
     </>
   );
 }

@@ -171,7 +171,7 @@ export function NoClients() {
       <p>A client appears here as soon as it connects to this address:</p>
       <Code text={getServerInfo().bootstrapServers} label="Copy the address" />
       <p>To try it, run:</p>
-      <Code text={`npx ${buildOttlaCommand(['topics', 'list'])}`} label="Copy the command" />
+      <Code text={buildOttlaCommand(['topics', 'list'])} label="Copy the command" />
     </Empty>
   );
 }

@@ -232,7 +232,7 @@ function NoTopics() {
       <p>Point a client at this address:</p>
       <Code text={getServerInfo().bootstrapServers} label="Copy the address" />
       <p>Or create a topic and write to it from a terminal:</p>
-      <Code label="Copy the commands" text={`npx ${createCommand}\nnpx ${produceCommand}`} />
+      <Code label="Copy the commands" text={`${createCommand}\n${produceCommand}`} />
     </Empty>
   );
 }
