@@ -3,7 +3,7 @@
  *
  * Each word of a row is a step of `steps.js`, a directory in `test/` whose slow tests run, or a
  * suite of `npm run compat`. `lint`, `layers` and `tests` run for every change. They check the
- * documents too, so a file `*.md` needs no row.
+ * documents too, so a file `*.md` needs no row. It can have one for a suite that runs its code.
  */
 module.exports = {
   'src/tools/admin/': 'test/tools test/cli test/testing commands kafka-tools',
@@ -164,6 +164,12 @@ module.exports = {
   'docs/': 'tests',
   'docs/alerts.yml': 'prometheus',
   'docs/grafana-dashboard.json': 'prometheus',
+  'docs/guides/assertions.md': 'examples',
+  'docs/guides/ci.md': 'install image',
+  'docs/guides/connect.md': 'kcat java image',
+  'docs/guides/faults.md': 'examples',
+  'docs/guides/tour.md': 'tour',
+  'docs/reference/test-helpers.md': 'examples',
   LICENSE: 'lint',
   NOTICE: 'lint',
 };

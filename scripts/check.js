@@ -52,7 +52,7 @@ function rowsOf(files) {
     const path = paths.find((each) => (each.endsWith('/') ? file.startsWith(each) : file === each));
     const ownDir =
       /^(test\/(?:tools\/)?[^/]+|compat-tests\/clients\/kafkajs)(?=\/)/.exec(file)?.slice(1) ?? [];
-    if (file.endsWith('.md')) add('*.md', ['tests'], file);
+    if (file.endsWith('.md') && path !== file) add('*.md', ['tests'], file);
     else if (path === undefined) unknown.push(file);
     else add(path, [...TABLE[path].split(' '), ...ownDir], file);
   }

@@ -23,6 +23,7 @@ const SLOW_TESTS = ['cli/kafka-scripts', 'group', 'tools/endpoints'].map(
 
 test.each([
   [['src/group/README.md'], []],
+  [['docs/guides/tour.md'], ['compat --short tour']],
   [
     ['src/cli/kafka-scripts/a.ts'],
     ['test:slow test/cli/kafka-scripts/', 'compat --short kafka-tools api'],
