@@ -1,4 +1,4 @@
-# The image of ottla: `docker build -t ottla .`
+# The image of ottla: `docker build -t localhost/ottla .`
 # image/README.md explains the steps, and docs/guides/containers.md how to use the result.
 
 # Any image of Debian or Ubuntu that has node and npm. The directory lock needs glibc.

@@ -18,7 +18,7 @@ import { Project, type Setup } from './project';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { image: { type: 'string', default: 'ottla' }, logs: { type: 'string' } },
+  options: { image: { type: 'string', default: 'localhost/ottla' }, logs: { type: 'string' } },
 });
 
 function composeFilesIn(dir: string): string[] {
