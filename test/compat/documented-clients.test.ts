@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseExpected } from '../../compat-tests/clients/kafkajs/results';
 import { TEST_COUNT } from '../../compat-tests/clients/librdkafka/suite';
+import { findCodeBlocks, readCodeBlocks } from '../../compat-tests/support/code-blocks';
 import { neededSettings } from '../../compat-tests/support/docs';
-import { findCodeBlocks } from '../../compat-tests/support/readme';
 import { ROOT } from '../support/root';
 
 const COMPATIBILITY_PAGE = 'docs/reference/compatibility.md';
@@ -37,7 +37,7 @@ test('the table of tested clients has the versions that the suites pin', () => {
   expect([...rows].map(([, client, version]) => ({ client, version }))).toEqual(pinned);
 });
 
-describe('the page on compatibility', () => {
+describe("the clients' own test suites", () => {
   function countKafkajsTests(mode: 'normal' | 'oauthbearer') {
     const tests = parseExpected(readText('compat-tests/clients/kafkajs/expected.tsv'), mode);
     const count = (status: string) => tests.filter(({ expected }) => expected === status).length;
@@ -53,24 +53,26 @@ describe('the page on compatibility', () => {
     'kafkajs with OAUTHBEARER': countKafkajsTests('oauthbearer'),
     librdkafka: { passed: TEST_COUNT, skipped: 0, knownFailures: 0 },
   };
-  const suites = ['kafkajs', 'librdkafka'] as const;
 
-  test.each(Object.entries(expectedCounts))('has the expected results of %s', (name, counts) => {
+  test.each(Object.entries(expectedCounts))('the table has the results of %s', (name, counts) => {
     const lines = readText(COMPATIBILITY_PAGE).split('\n');
     const row = lines.find((line) => line.startsWith(`| ${name} |`));
     expect(row).toContain(`| ${counts.passed} | 0 | ${counts.skipped} | ${counts.knownFailures} |`);
   });
 
-  test.each(suites)('shows the last line that the suite %s prints', (suite) => {
+  test.each([
+    ['README.md', 'kafkajs'],
+    [COMPATIBILITY_PAGE, 'kafkajs'],
+    [COMPATIBILITY_PAGE, 'librdkafka'],
+  ] as const)('%s shows the last line that the suite %s prints', (page, suite) => {
     const { passed, skipped } = expectedCounts[suite];
-    expect(findCodeBlocks(COMPATIBILITY_PAGE, `npm run compat -- ${suite}`)[0]).toContain(
+    expect(findCodeBlocks(page, `npm run compat -- ${suite}`)[0]).toContain(
       `\n${passed} passed, 0 failed, ${skipped} skipped\n`,
     );
   });
 
-  test.each(suites)('lists the settings that the tests of %s need', (suite) => {
+  test.each(['kafkajs', 'librdkafka'])('the page lists the settings for %s', (suite) => {
     const settings = neededSettings(join(ROOT, `compat-tests/clients/${suite}/cluster.properties`));
-    const block = ['```properties', ...settings, '```'].join('\n');
-    expect(readText(COMPATIBILITY_PAGE)).toContain(block);
+    expect(readCodeBlocks(COMPATIBILITY_PAGE, 'properties')).toContain(`${settings.join('\n')}\n`);
   });
 });

@@ -10,7 +10,6 @@ import { neededSettings } from '../../compat-tests/support/docs';
 import { freePorts, reserve } from '../../compat-tests/support/free-port';
 import { watchForCrash } from '../../compat-tests/support/ottla';
 import { Server } from '../../compat-tests/support/process';
-import { findReadmeBlock } from '../../compat-tests/support/readme';
 import { runSuites } from '../../compat-tests/support/runner';
 import type { AnySuite, Counts, OwnBrokersSuite } from '../../compat-tests/support/suite';
 import { TEST_TIMEOUT_MS } from '../../compat-tests/support/timeout';
@@ -309,13 +308,4 @@ describe('CI', () => {
       /== durations.*( +\d+){3} {2}first\n.*total.*\| a: FAILED b.*\n4 passed, 1 failed, 2 skipped$/s,
     );
   });
-});
-
-test("the README shows the counts that the runner expects of kafkajs's suite", () => {
-  const list = readFileSync(join(ROOT, 'compat-tests/clients/kafkajs/expected.tsv'), 'utf8');
-  const tests = kafkajs.parseExpected(list, 'normal');
-  const count = (status: string) => tests.filter(({ expected }) => expected === status).length;
-  expect(findReadmeBlock('npm run compat -- kafkajs')).toContain(
-    `\n${count('passed') + count('slow')} passed, 0 failed, ${count('skipped')} skipped\n`,
-  );
 });

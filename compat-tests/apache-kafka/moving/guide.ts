@@ -1,8 +1,9 @@
 /** Runs the commands of docs/guides/moving-to-kafka.md, exactly as a reader would copy them. */
 import { ok } from 'node:assert';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { delimiter, join, resolve } from 'node:path';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
 import { BROKER_JVM, javaArguments } from '../../support/apache-kafka';
+import { readCodeBlocks } from '../../support/code-blocks';
 import { COMMAND, watchForCrash } from '../../support/ottla';
 import { runOrThrow, Server } from '../../support/process';
 
@@ -37,12 +38,8 @@ export class Guide {
     private readonly dir: string,
     ports: Readonly<Record<string, number>> = {},
   ) {
-    const page = readFileSync(
-      resolve(__dirname, '../../../docs/guides/moving-to-kafka.md'),
-      'utf8',
-    );
-    this.#blocks = [...page.matchAll(/^```sh\n(.*?)\n```$/gms)].map(([, block = '']) =>
-      block.replace(/\b909\d\b/g, (port) => `${ports[port] ?? port}`),
+    this.#blocks = readCodeBlocks('docs/guides/moving-to-kafka.md', 'sh').map((block) =>
+      block.trimEnd().replace(/\b909\d\b/g, (port) => `${ports[port] ?? port}`),
     );
     ok(this.#blocks.length === STEPS.length, 'each block of the page needs a row in STEPS');
 

@@ -1,7 +1,7 @@
 /** Runs the commands that docs/guides/connect.md shows for Kafka's tools. */
 import { ok, strictEqual } from 'node:assert';
 import { kafkaTool } from '../../support/apache-kafka';
-import { findCodeBlocks, parseConsoleBlock } from '../../support/readme';
+import { findCodeBlocks, parseConsoleBlock } from '../../support/code-blocks';
 import type { SharedBrokerSuite } from '../../support/suite';
 
 /** The tests have only Kafka's jars, so they run the class that each script would start. */

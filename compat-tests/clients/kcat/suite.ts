@@ -1,7 +1,7 @@
 /** kcat, which uses librdkafka. */
 import { deepStrictEqual, ok, strictEqual } from 'node:assert';
+import { findCodeBlocks, parseConsoleBlock } from '../../support/code-blocks';
 import { isInstalled, type RunOptions, run, runOrThrow } from '../../support/process';
-import { findCodeBlocks, parseConsoleBlock } from '../../support/readme';
 import { type SharedBrokerSuite, unique } from '../../support/suite';
 
 /** Runs kcat. Rejects if it prints warnings or errors. */

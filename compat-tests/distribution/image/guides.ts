@@ -1,6 +1,6 @@
 /** Runs the recipes for Docker from the guides. */
 import { equal, match } from 'node:assert';
-import { findCodeBlocks } from '../../support/readme';
+import { findCodeBlocks } from '../../support/code-blocks';
 import { checkRecipe, readRecipe } from '../install/ci-guide';
 import { type ImageCase, missingCompose } from './support/docker';
 

@@ -1,8 +1,8 @@
 /** Follows docs/guides/connect.md, in which containers use a broker that runs on the host. */
 import { deepStrictEqual } from 'node:assert';
+import { findCodeBlocks } from '../../support/code-blocks';
 import { freePort } from '../../support/free-port';
 import { COMMAND, watchForCrash } from '../../support/ottla';
-import { findCodeBlocks } from '../../support/readme';
 import { type ImageCase, missingCompose } from './support/docker';
 import { exchange, KAFKAJS_VOLUME } from './support/kafkajs';
 

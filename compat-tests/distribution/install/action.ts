@@ -10,9 +10,9 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
+import { findCodeBlocks } from '../../support/code-blocks';
 import { COMMAND, temporaryDir } from '../../support/ottla';
 import { type Finished, run, runOrThrow } from '../../support/process';
-import { findReadmeBlock } from '../../support/readme';
 import type { OwnBrokersSuite } from '../../support/suite';
 import { ROOT } from '../../testing/embed/project';
 
@@ -28,7 +28,7 @@ export const actionCases: OwnBrokersSuite['cases'] = [
   {
     name: 'the steps in the README print and get what their comments say',
     run: () => {
-      const block = findReadmeBlock('- uses: ');
+      const [block] = findCodeBlocks('README.md', '- uses: ');
       // Another broker may use the default port on this machine.
       const inputs = { ...parse(block)[0].with, port: '0' };
       return afterAction(inputs, {}, async (step) => {

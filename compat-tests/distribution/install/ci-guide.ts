@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
+import { findCodeBlocks } from '../../support/code-blocks';
 import { freePort } from '../../support/free-port';
 import { COMMAND, temporaryDir } from '../../support/ottla';
 import { run, runOrThrow } from '../../support/process';
-import { findCodeBlocks } from '../../support/readme';
 import type { OwnBrokersSuite } from '../../support/suite';
 import { ROOT } from '../../testing/embed/project';
 

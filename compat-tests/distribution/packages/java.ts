@@ -1,8 +1,9 @@
 /** Runs the tests of packages/java, and examples/junit with the jar of release/. */
-import { doesNotMatch, equal, match, ok } from 'node:assert';
+import { doesNotMatch, equal, match } from 'node:assert';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { QUICK_JVM } from '../../support/apache-kafka';
+import { findCodeBlocks } from '../../support/code-blocks';
 import { runOrThrow } from '../../support/process';
 import { long } from '../../support/suite';
 import {
@@ -82,21 +83,13 @@ const withDownload: Case = {
     }),
 };
 
-/** The dependency that brings Node.js, as the reference shows it. */
-function readNodeDependency(): string {
-  const text = fs.readFileSync(join(ROOT, 'docs/reference/java.md'), 'utf8');
-  const [xml] = /<dependency>\s*<groupId>com\.microsoft.*?<\/dependency>/s.exec(text) ?? [];
-  ok(xml, 'The reference for Java does not show the dependency.');
-  return xml;
-}
-
 const withOnlyMaven: Case = {
   name: 'the example passes with JUnit 5.8, and offline with Node.js from a Maven repository',
   isLong: true,
   run: () =>
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
-      const dependency = readNodeDependency();
+      const [dependency] = findCodeBlocks('docs/reference/java.md', '<artifactId>driver-bundle<');
       replaceIn(join(project.dir, 'pom.xml'), '</dependencies>', `${dependency}</dependencies>`);
       // This run also fills Maven's local repository.
       const args = [...BATCH, WITH_JAR, '-Djunit.version=5.8.2', 'test'];

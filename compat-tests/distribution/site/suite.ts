@@ -1,12 +1,12 @@
 /** Builds the documentation site in a copy of the project, with one additional page. */
 
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { temporaryDir } from '../../support/ottla';
 import { run, runOrThrow } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
-import { ROOT } from '../../testing/embed/project';
+import { copyWorkingTree } from '../../support/working-tree';
 import { needs } from '../packages/support';
 
 const BUILD_OPTIONS = {
@@ -36,20 +36,13 @@ const DEAD_LINKS = [
   '../README.md#missing',
 ];
 
-async function copyProject(targetDir: string): Promise<void> {
-  const args = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
-  const { stdout } = await runOrThrow('git', args, { cwd: ROOT });
-  const files = stdout.split('\0').filter((file) => file !== '' && existsSync(join(ROOT, file)));
-  for (const file of files) cpSync(join(ROOT, file), join(targetDir, file));
-}
-
 async function withPage(
   paragraphs: readonly string[],
   check: (projectDir: string) => Promise<void>,
 ): Promise<void> {
   const project = temporaryDir();
   try {
-    await copyProject(project.path);
+    await copyWorkingTree(project.path);
     writeFileSync(join(project.path, 'docs/sample.md'), paragraphs.join('\n\n'));
     await check(project.path);
   } finally {

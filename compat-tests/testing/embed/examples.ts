@@ -4,10 +4,10 @@ import { createHash } from 'node:crypto';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { cacheDir, installOnce } from '../../support/cache';
+import { findCodeBlocks, readCodeBlocks } from '../../support/code-blocks';
 import { confluentPython, missingConfluentKafka } from '../../support/confluent-kafka';
 import { missingPostgres, startPostgres } from '../../support/postgres';
 import { runOrThrow } from '../../support/process';
-import { findReadmeBlock } from '../../support/readme';
 import { long, type OwnBrokersSuite } from '../../support/suite';
 import { missingNode, nodeProgram } from './node-versions';
 import { inCopyOf, inProject, manifestIn, QUIET_ENV, ROOT } from './project';
@@ -180,7 +180,8 @@ const VERDICT_DETAILS = [
 
 /** Matches the lines of the README's failure message in their order, with any numbers. */
 function readmeVerdict(): RegExp {
-  const lines = [findReadmeBlock('wallet loses messages').trim(), ...VERDICT_DETAILS];
+  const [verdict] = findCodeBlocks('README.md', 'wallet loses messages');
+  const lines = [verdict.trim(), ...VERDICT_DETAILS];
   const patterns = lines.map((line) => line.replace(/[.()]/g, '\\$&').replace(/\d+/g, '\\d+'));
   return new RegExp(patterns.join('.*'), 's');
 }
@@ -220,14 +221,13 @@ const PAGES_WITH_EXAMPLES = [
   'docs/reference/test-helpers.md',
 ];
 
-/** A page's first block of JavaScript is a file with one test. Each other is the body of a test. */
+/** A page's first JavaScript block is a file with one test. The others are bodies of tests. */
 function createPageCase(path: string): Case {
   return {
     name: `the examples in ${path} work`,
     run: () =>
       inExamples(async (dir) => {
-        const page = readFileSync(join(ROOT, path), 'utf8');
-        const [file, ...bodies] = page.match(/(?<=^```js\n).*?(?=^```)/gms) ?? [];
+        const [file, ...bodies] = readCodeBlocks(path, 'js');
         const tests = bodies.map(
           (body, index) => `test('example ${index + 2}', async () => {\n${body}});`,
         );

@@ -3,16 +3,17 @@ import { ok } from 'node:assert';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Returns the first code block that contains `text`. Throws if there is none. */
-export function findReadmeBlock(text: string): string {
-  return findCodeBlocks('README.md', text)[0];
+/** Returns the code blocks of a document, either all of them or those in one language. */
+export function readCodeBlocks(document: string, language?: string): string[] {
+  const markdown = readFileSync(join(__dirname, '../..', document), 'utf8');
+  return [...markdown.matchAll(/^```(\w*)\n(.*?)^```/gms)]
+    .filter(([, blockLanguage]) => language === undefined || blockLanguage === language)
+    .map(([, , code = '']) => code);
 }
 
 /** Returns the code blocks of a document that contain `text`. Throws if there is none. */
 export function findCodeBlocks(document: string, text: string): [string, ...string[]] {
-  const markdown = readFileSync(join(__dirname, '../..', document), 'utf8');
-  const blocks = [...markdown.matchAll(/^```\w*\n(.*?)^```/gms)].map(([, code = '']) => code);
-  const [first, ...others] = blocks.filter((code) => code.includes(text));
+  const [first, ...others] = readCodeBlocks(document).filter((code) => code.includes(text));
   ok(first, `${document} has no code block with '${text}'.`);
   return [first, ...others];
 }
