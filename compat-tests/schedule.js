@@ -49,7 +49,8 @@ const ROWS = [
   ['windows', 'all', 'computes', 109, 16],
   ['install', 'ci', 'computes', 57, 26],
   ['api', 'ci', 'computes', 14, 8],
-  ['site', 'ci', 'computes', 70, 50],
+  // A release waits for all suites of the scope `ci`, and the site must not block it.
+  ['site', 'all', 'computes', 70, 50],
   ['facts', 'all', 'computes', 40, 13],
   ['commands', 'ci', 'computes', 73, 40],
   ['tour', 'ci', 'computes', 148, 35],

@@ -5,6 +5,7 @@ import { delimiter, join } from 'node:path';
 import { parse } from 'yaml';
 import { QUICK_JVM } from '../../support/apache-kafka';
 import { runOrThrow } from '../../support/process';
+import { copyWorkingTree } from '../../support/working-tree';
 import { dirForAllCases, ROOT } from '../packages/support';
 import { CREDENTIALS, HostedApis, REPOSITORY, VERSION } from './hosted-apis';
 import { PYTHON_TOOLS, startPypiServer, startVerdaccio } from './registries';
@@ -29,16 +30,6 @@ export async function shell(
   const options = { cwd, env, timeoutMs: 900_000 };
   const { stdout, stderr } = await runOrThrow('bash', ['-eo', 'pipefail', '-c', script], options);
   return stdout + stderr;
-}
-
-/** The copy includes changes that are not committed. */
-async function copyWorkingTree(dir: string): Promise<void> {
-  const list = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
-  const { stdout } = await runOrThrow('git', list, { cwd: ROOT });
-  for (const file of stdout.split('\0')) {
-    if (file === '' || !fs.existsSync(join(ROOT, file))) continue;
-    fs.cpSync(join(ROOT, file), join(dir, file), { verbatimSymlinks: true });
-  }
 }
 
 /** Leaves `origin.git` in the place of GitHub, and `checkout` with the tagged commit. */
