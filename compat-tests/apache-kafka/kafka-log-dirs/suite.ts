@@ -12,7 +12,7 @@ import {
   waitForPort,
 } from '../../support/apache-kafka';
 import { freePort } from '../../support/free-port';
-import { withoutEarlyRegistrations } from '../../support/kafka-log';
+import { removeBusyMachineErrors } from '../../support/kafka-log';
 import { COMMAND, startOttla, temporaryDir } from '../../support/ottla';
 import { runOrThrow, Server } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
@@ -104,7 +104,7 @@ async function handOver(root: string, { quorum, signal, isLong }: Scenario, serv
   ]);
   match(groups, /^share\s+Share/m);
   match(groups, /^counter\s+Streams/m);
-  doesNotMatch(withoutEarlyRegistrations(again.output), / ERROR |stray/);
+  doesNotMatch(removeBusyMachineErrors(again.output), / ERROR |stray/);
 }
 
 /** `ottla log` accepts every file, and the records of all kinds of groups are there. */

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { dumpDir, dumpLogs } from '../../clients/java/tools';
 import { missingKafka } from '../../support/apache-kafka';
-import { withoutEarlyRegistrations } from '../../support/kafka-log';
+import { removeBusyMachineErrors } from '../../support/kafka-log';
 import { temporaryDir } from '../../support/ottla';
 import type { OwnBrokersSuite } from '../../support/suite';
 import { Broker, type BrokerKind } from './broker';
@@ -133,7 +133,7 @@ async function takeTurns(dir: string): Promise<void> {
     try {
       await Promise.all(histories.map(continueWith));
       doesNotMatch(readdirSync(dir).join(), /-stray/);
-      const log = withoutEarlyRegistrations(server.output);
+      const log = removeBusyMachineErrors(server.output);
       doesNotMatch(log, / (ERROR|FATAL) | WARN \S*\.log\.|"module":"storage"/);
       if (killedAt === undefined) await broker.stop();
       else await freezeInCleaning(broker, histories, killedAt);
