@@ -4,7 +4,7 @@ const errorOf = (api: string, exception: string): string =>
   `12:48:00,398 ERROR kafka.server.ControllerApis - RequestHeader(apiKey=${api}, apiVersion=0)\n` +
   `java.util.concurrent.CompletionException: org.apache.kafka.common.errors.${exception}\n`;
 
-test("only a registration with an inactive controller is removed from Kafka's log", () => {
+test('a registration error is removed only if the controller was inactive', () => {
   const early = errorOf('CONTROLLER_REGISTRATION', 'NotControllerException');
   const others =
     errorOf('BROKER_REGISTRATION', 'InconsistentClusterIdException') +
