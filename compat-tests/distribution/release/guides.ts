@@ -44,7 +44,8 @@ export async function followWithNpm(release: Rehearsal, npmVersion: string): Pro
   const env = {
     PATH: (await installNpm(npmVersion)) + delimiter + process.env.PATH,
     npm_config_registry: release.npmIndexUrl,
-    npm_config_replace_registry_host: 'never',
+    // npm 12 refuses a tarball from another host than the registry's.
+    npm_config_replace_registry_host: 'always',
     // This cache is empty when the rehearsal starts.
     npm_config_cache: join(release.dir, 'npm-cache'),
     npm_config_audit: 'false',

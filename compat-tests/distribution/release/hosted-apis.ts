@@ -66,7 +66,7 @@ export class HostedApis {
   }
 
   #registryFor(path: string): string {
-    if (path === '/ottla') return this.local.npm;
+    if (path.split('/')[1] === 'ottla') return this.local.npm;
     if (path === '/simple/ottla/') return this.local.pypi;
     return path.startsWith('/simple/') ? 'https://pypi.org' : 'https://registry.npmjs.org';
   }
