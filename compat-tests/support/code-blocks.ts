@@ -18,6 +18,18 @@ export function findCodeBlocks(document: string, text: string): [string, ...stri
   return [first, ...others];
 }
 
+/**
+ * Replaces each comment `include DOCUMENT: TEXT` in a program with the document's first code block
+ * that contains the text. The block gets the indentation of the comment.
+ */
+export function includeCodeBlocks(program: string): string {
+  return program.replace(
+    /^( *)(?:#|\/\/) include (\S+): (.+)$/gm,
+    (_comment, indentation: string, document: string, text: string) =>
+      findCodeBlocks(document, text)[0].trimEnd().replace(/^/gm, indentation),
+  );
+}
+
 /** Splits a `console` block into its commands, each on one line, and their combined output. */
 export function parseConsoleBlock(block: string): { commands: string[]; output: string } {
   const lines = block.replace(/\\\n */g, '').split('\n');

@@ -7,6 +7,7 @@ import { findCodeBlocks } from '../../support/code-blocks';
 import { runOrThrow } from '../../support/process';
 import { long } from '../../support/suite';
 import {
+  addGuideTests,
   built,
   type Case,
   GRADLE,
@@ -67,7 +68,7 @@ const addAdviceTest = ({ dir }: Project): void =>
   fs.writeFileSync(join(dir, 'src/test/java/AdviceTest.java'), ADVICE_TEST);
 
 const withDownload: Case = {
-  name: 'the example for JUnit 6 downloads Node.js, and passes with Maven',
+  name: 'the example for JUnit 6 downloads Node.js, and passes with Maven, as do the guides',
   run: () =>
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
@@ -75,9 +76,10 @@ const withDownload: Case = {
       const OTTLA_CACHE = join(project.dir, 'cache');
       const env = { ...QUICK, OTTLA_CACHE, OTTLA_MIRROR: registry.stdout.trim() };
       addAdviceTest(project);
+      addGuideTests('GuidesTest.java', join(project.dir, 'src/test/java'));
       const args = [...BATCH, WITH_JAR, 'test'];
       const { stdout, stderr } = await project.runOrThrow('mvn', args, { env });
-      match(stdout, passed('4'));
+      match(stdout, passed('10'));
       match(stdout + stderr, ADVICE);
       match(fs.readdirSync(OTTLA_CACHE).sort().join(' '), /^node-[\w.-]+ ottla-[0-9a-f]{16}$/);
     }),

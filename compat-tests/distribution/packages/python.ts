@@ -1,12 +1,21 @@
 /** The wheel: the example for pytest, and the tests of packages/python. */
 import { equal, match } from 'node:assert';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { cacheDir, installOnce } from '../../support/cache';
+import { findCodeBlocks } from '../../support/code-blocks';
 import { runOrThrow } from '../../support/process';
 import { long } from '../../support/suite';
 import { WORKERS } from '../../testing/embed/workers';
-import { built, type Case, dirForAllCases, inProject, missingPip, part } from './support';
+import {
+  addGuideTests,
+  built,
+  type Case,
+  dirForAllCases,
+  inProject,
+  missingPip,
+  part,
+} from './support';
 
 const PACKAGES = [
   'aiokafka==0.15.0',
@@ -55,6 +64,31 @@ const ownTests = (name: string, ...subjects: string[]): Case => ({
     }),
 });
 
+const guidesWithService: Case = {
+  name: "the guides' recipes for Python pass with a service",
+  run: () =>
+    inProject('examples/pytest', async (project) => {
+      addGuideTests('test_service.py', project.dir);
+      const options = ['-o', 'ottla_groups=billing', '-o', 'ottla_wait_timeout=60'];
+      const pytest = ['-m', 'pytest', ...options, 'test_service.py'];
+      match((await project.runOrThrow(await python(), pytest)).stdout, /4 passed/);
+    }),
+};
+
+const guidesWithSecurity: Case = {
+  name: "the guides' recipes for Python pass with SASL and TLS",
+  run: () =>
+    inProject(undefined, async (project) => {
+      addGuideTests('test_broker.py', project.dir);
+      const [command] = findCodeBlocks('docs/guides/security.md', '-- pytest');
+      // The environment has only the module of pytest, not its command.
+      const script = command.replace('pytest', 'python -m pytest');
+      const PATH = [dirname(await python()), project.env.PATH].join(delimiter);
+      const env = { PATH, OTTLA_WAIT_TIMEOUT: '60000' };
+      match((await project.runOrThrow('sh', ['-c', script], { env })).stdout, /3 passed/);
+    }),
+};
+
 export const parts = [
   part(
     missingPython,
@@ -73,6 +107,8 @@ export const parts = [
           match(broken.stdout, /1 failed/);
         }),
     },
+    guidesWithService,
+    guidesWithSecurity,
     ownTests('the helpers for Python pass their tests and the scenarios', 'helpers', 'scenarios'),
     ownTests('a broker of Python starts, fails and ends as it should', 'process'),
     long(ownTests('the plugin for pytest works in projects, with xdist and under exec', 'plugin')),

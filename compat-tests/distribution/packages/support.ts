@@ -7,6 +7,7 @@ import { setTimeout } from 'node:timers/promises';
 import { systemErrorCode } from '../../../src/base/system-error';
 import { QUICK_JVM } from '../../support/apache-kafka';
 import { cacheDir, installFromCondaForge } from '../../support/cache';
+import { includeCodeBlocks } from '../../support/code-blocks';
 import {
   type Finished,
   isInstalled,
@@ -168,6 +169,12 @@ export async function inProject<T>(
   } finally {
     fs.rmSync(dir, { recursive: true, force: true });
   }
+}
+
+/** Copies a test file from guides/ into `dir`, with the code blocks that it includes. */
+export function addGuideTests(file: string, dir: string): void {
+  const template = fs.readFileSync(join(__dirname, 'guides', file), 'utf8');
+  fs.writeFileSync(join(dir, file), includeCodeBlocks(template));
 }
 
 /** Throws if the text is missing, so that no variant can become the original unnoticed. */

@@ -238,6 +238,30 @@ function createPageCase(path: string): Case {
   };
 }
 
+/**
+ * Turns a guide's first example into a Jest test. The block that contains `text` continues the
+ * example, so it runs before the example disconnects or stops anything.
+ */
+function createContinuedTest(guide: string, text: string): string {
+  const [example] = findCodeBlocks(guide, 'startBroker(');
+  const [continuation] = findCodeBlocks(guide, text);
+  const body = example.replace(/^import (.+) from (.+);$/gm, 'const $1 = require($2);');
+  const cleanupIndex = body.search(/^await \w+\.(disconnect|stop)\(/m);
+  const parts = [body.slice(0, cleanupIndex), continuation, body.slice(cleanupIndex)];
+  return `test('${guide}', async () => {\n${parts.join('')}});`;
+}
+
+async function checkSecurityAndRegistry(dir: string): Promise<void> {
+  const tests = [
+    createContinuedTest('docs/guides/security.md', '.rejects'),
+    createContinuedTest('docs/guides/schema-registry.md', 'PROTOBUF'),
+  ];
+  writeFileSync(join(dir, 'jest', 'page.test.js'), tests.join('\n'));
+  const output = await runScript(dir, { script: 'jest', args: ['--testTimeout=60000', 'page'] });
+  match(output, /Tests: +2 passed/);
+  match(output, /^ *\{ id: 7 \}$/m);
+}
+
 const needing = (missing: OwnBrokersSuite['missing'], ...cases: Case[]): OwnBrokersSuite => ({
   name: 'examples',
   broker: 'own',
@@ -280,6 +304,10 @@ export const suites: readonly OwnBrokersSuite[] = [
       result: /✓ (?<test>[^:\n]+):.* \((?<ms>\d+) ms\)/g,
     }),
     ...PAGES_WITH_EXAMPLES.map(createPageCase),
+    {
+      name: 'the examples in the guides to security and the schema registry work',
+      run: () => inExamples(checkSecurityAndRegistry),
+    },
     {
       name: `the recipe 'first-test' works on ${WORKERS} workers`,
       run: () =>

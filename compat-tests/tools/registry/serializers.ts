@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { startBroker } from '../../../src';
 import type { Finished } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
+import { followGuide } from './guide';
 import {
   compileProtobuf,
   missingGo,
@@ -136,6 +137,7 @@ export const suites: readonly OwnBrokersSuite[] = [
         name: "ottla and the serializers for Python and Node.js read each other's records",
         run: () => exchange(WITHOUT_GO, false),
       },
+      { name: "the guide's commands and serializers write Avro records", run: followGuide },
     ],
   },
   {

@@ -7,6 +7,7 @@ import { confluentPython, missingConfluentKafka } from '../../../support/conflue
 import { isInstalled, runOrThrow } from '../../../support/process';
 import { NEW_NODE } from '../../../testing/embed/examples';
 import { missingNode, nodeProgram } from '../../../testing/embed/node-versions';
+import { ROOT } from '../../../testing/embed/project';
 
 const PYTHON_PACKAGES = ['confluent-kafka[avro,json,protobuf]==2.16.1', 'grpcio-tools==1.86.0'];
 const NODE_PACKAGES = [
@@ -76,5 +77,14 @@ export const runNode = (library: 'confluent' | 'kafkajs') => (job: string) =>
     cwd: node,
     input: readFileSync(join(__dirname, 'client.cjs')),
   });
+
+/** The script can also import ottla's Python package, to connect to a running broker. */
+export const runPythonScript = (script: string, env: NodeJS.ProcessEnv) =>
+  runOrThrow(confluentPython, ['-c', script], {
+    env: { ...env, PYTHONPATH: [python, join(ROOT, 'packages/python/src')].join(delimiter) },
+  });
+
+export const runNodeScript = (script: string, env: NodeJS.ProcessEnv) =>
+  runOrThrow(nodeProgram(NEW_NODE), ['-e', script], { cwd: node, env });
 
 export const runGo = (job: string) => runOrThrow(join(go, 'program'), [job]);
