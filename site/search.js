@@ -11,7 +11,9 @@ function splitIntoTerms(text) {
   return names.flatMap((name) => {
     const words = name.replace(/([a-z])([A-Z])/g, '$1_$2').split(/[._]/);
     const joinedName = name.replaceAll('_', '');
-    return [...new Set([joinedName, ...joinedName.split('.'), ...words])];
+    // With a leading dot, the name `log.dirs` does not count as a completion of the word "log".
+    const wholeName = name.includes('.') ? `.${joinedName}` : joinedName;
+    return [...new Set([wholeName, ...joinedName.split('.'), ...words])];
   });
 }
 
@@ -26,13 +28,21 @@ function normalizeTerm(term) {
   return singular.replace(/^([a-z]{4,}?)(ing|ied|ed|ie|e|y)$/, '$1');
 }
 
-/** Prefers the guides. The row of a setting comes first only if the query has its whole name. */
-function weighSection(url, term) {
+/**
+ * Prefers the guides, and the top of a page to its sections. The row of a setting comes first only
+ * if the query has its whole name.
+ */
+function weighSection(url, term, { titles: parentHeadings }) {
   const [page, anchor = ''] = url.split('#');
   const isSetting = anchor.includes('.');
-  if (isSetting) return anchor === term ? 5 : 0.15;
-  if (page.includes('/guides/')) return 1.6;
-  return page.includes('/reference/') ? 1 : 0.5;
+  if (isSetting) return term === `.${anchor}` ? 5 : 0.15;
+  const isHomePage = page.endsWith('/');
+  if (isHomePage) return 0.5;
+  // An error message matches with many terms, so troubleshooting needs no advantage.
+  const isGuide = /guides\/(?!troubleshooting|tour)|compatibility/.test(page);
+  const isTop = parentHeadings.length === 0;
+  if (isGuide) return isTop ? 2.4 : 1.6;
+  return 1;
 }
 
 /** Returns the HTML to index. VitePress creates one search result for each heading in it. */
