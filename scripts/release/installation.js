@@ -33,7 +33,7 @@ function getDownloadUrl({ repository, version }, file) {
 
 function describeBuild(target) {
   const command = `npm ci && npm run package -- ${target}`;
-  return `ottla has no release yet. Run \`${command}\` in a clone, and then:`;
+  return `ottla has no release yet. Run \`${command}\` in a clone of its repository, and then:`;
 }
 
 function describeNpm(release) {

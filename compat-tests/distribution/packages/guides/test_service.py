@@ -12,6 +12,8 @@ def start_billing(servers):
 
 # include docs/guides/pytest.md: def billing(
 
+# include docs/guides/pytest.md: def test_an_order_gets_one_invoice
+
 # include docs/guides/pytest.md: def test_a_rejected_invoice
 
 
