@@ -1,6 +1,4 @@
 """Runs the guides' recipes with the service of examples/pytest."""
-import pytest
-
 from shop import Shop
 
 
