@@ -22,7 +22,7 @@ export function RegistrySetupHelp() {
     return (
       <>
         <p>Start ottla with its own registry:</p>
-        <Code text="ottla start --registry-port 8081" label="Copy the command" />
+        <Code text="npx --no-install ottla start --registry-port 8081" label="Copy the command" />
         <p>
           In a test, use <code>startBroker({'{ registry: true }'})</code>. For a registry that runs
           elsewhere, set <code>ottla.registry.url</code>.
@@ -35,7 +35,7 @@ export function RegistrySetupHelp() {
   return (
     <>
       <p>Start the console with the address of your registry:</p>
-      <Code text={command} label="Copy the command" />
+      <Code text={`npx --no-install ${command}`} label="Copy the command" />
     </>
   );
 }

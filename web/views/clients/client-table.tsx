@@ -171,7 +171,10 @@ export function NoClients() {
       <p>A client appears here as soon as it connects to this address:</p>
       <Code text={getServerInfo().bootstrapServers} label="Copy the address" />
       <p>To try it, run:</p>
-      <Code text={buildOttlaCommand(['topics', 'list'])} label="Copy the command" />
+      <Code
+        text={`npx --no-install ${buildOttlaCommand(['topics', 'list'])}`}
+        label="Copy the command"
+      />
     </Empty>
   );
 }

@@ -127,7 +127,10 @@ function NoSubjects() {
         A serializer registers its schema with its first record. Or set{' '}
         <code>SCHEMA_REGISTRY_URL</code>, and register one from a file:
       </p>
-      <Code text="ottla schemas register orders-value order.avsc" label="Copy the command" />
+      <Code
+        text="npx --no-install ottla schemas register orders-value order.avsc"
+        label="Copy the command"
+      />
     </Empty>
   );
 }

@@ -232,7 +232,10 @@ function NoTopics() {
       <p>Point a client at this address:</p>
       <Code text={getServerInfo().bootstrapServers} label="Copy the address" />
       <p>Or create a topic and write to it from a terminal:</p>
-      <Code label="Copy the commands" text={`${createCommand}\n${produceCommand}`} />
+      <Code
+        label="Copy the commands"
+        text={`npx --no-install ${createCommand}\nnpx --no-install ${produceCommand}`}
+      />
     </Empty>
   );
 }

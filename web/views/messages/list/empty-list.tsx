@@ -141,7 +141,7 @@ function ExampleCommand({ topic }: { topic: string }) {
   return (
     <>
       <p>Or write one from a terminal:</p>
-      <Code text={command} label="Copy the command" />
+      <Code text={`npx --no-install ${command}`} label="Copy the command" />
     </>
   );
 }
