@@ -41,11 +41,16 @@ export async function followWithNpm(release: Rehearsal, npmVersion: string): Pro
   const readme = readPage(release, 'README.md');
   const dir = fs.mkdtempSync(join(release.dir, 'project-'));
   saveExamples(readme, 'examples/first-test', dir);
-  const env = {
-    PATH: (await installNpm(npmVersion)) + delimiter + process.env.PATH,
+  const localRegistry = {
     npm_config_registry: release.npmIndexUrl,
     // npm 12 refuses a tarball from another host than the registry's.
     npm_config_replace_registry_host: 'always',
+  };
+  const env = {
+    ...(release.hasRegistries ? localRegistry : {}),
+    PATH: (await installNpm(npmVersion)) + delimiter + process.env.PATH,
+    // `npm run --silent` would pass on its level, and hide why an installation has failed.
+    npm_config_loglevel: 'error',
     // This cache is empty when the rehearsal starts.
     npm_config_cache: join(release.dir, 'npm-cache'),
     npm_config_audit: 'false',
