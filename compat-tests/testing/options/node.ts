@@ -36,7 +36,7 @@ const defineLibrary = (kind: 'startBroker' | 'startCluster'): EntryPoint => ({
 
 export const library = defineLibrary('startBroker');
 
-const exec: EntryPoint = {
+export const exec: EntryPoint = {
   name: 'ottla exec',
   kind: 'command',
   setUp: async ({ workers, options }) =>

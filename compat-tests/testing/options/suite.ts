@@ -9,7 +9,7 @@ import * as checks from './checks';
 import { selectCases, WORKERS } from './checks';
 import { type EntryPoint, hasOption } from './entry-point';
 import { JAVA_ENTRY_POINTS, mavenForks, missingJava } from './java';
-import { library, NODE_ENTRY_POINTS, startTest } from './node';
+import { exec, library, NODE_ENTRY_POINTS, startTest } from './node';
 import { PYTHON_ENTRY_POINTS } from './python';
 
 const CASES = BATCHES.flat();
@@ -58,6 +58,7 @@ function listCollisionTests(entryPoint: EntryPoint, batch = EXCLUSIVE): Case[] {
 }
 
 function listExecTests(entryPoint: EntryPoint): Case[] {
+  if (entryPoint === exec) return [checks.testInheritance(entryPoint)];
   if (entryPoint.kind !== 'runner') return [checks.testIndependence(entryPoint)];
   const single = { entryPoint, workers: 1 };
   const parallel = { entryPoint, workers: WORKERS };
