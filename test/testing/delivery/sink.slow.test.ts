@@ -13,6 +13,7 @@ jest.setTimeout(400_000);
 class Table implements Sink {
   readonly rows: string[] = [];
   fault: 'block' | 'fail' | undefined;
+  readonly outageEnd = deferred();
   #unblocked = Promise.resolve();
 
   async insert(id: string, { isUnique = true } = {}): Promise<void> {
@@ -40,6 +41,7 @@ class Table implements Sink {
     this.fault = 'fail';
     return () => {
       this.fault = undefined;
+      this.outageEnd.resolve();
     };
   }
 }
@@ -100,6 +102,18 @@ const commitsBatch: Handler = async (table, id, { consumer }) => {
   await table.insert(id);
   // The inputs 2 to 4 arrive together, and input n has the offset n - 1.
   await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: id === '2' ? '4' : id }]);
+};
+let droppedId: string | undefined;
+/** Commits the first failed input when the next one arrives, and writes that after the outage. */
+const dropsOneInput: Handler = async (table, id, { commit, consumer }) => {
+  if (table.fault === 'fail') {
+    droppedId ??= id;
+    if (id === droppedId) return;
+    await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: droppedId }]);
+    await table.outageEnd.promise;
+  }
+  await table.insert(id);
+  await commit();
 };
 const throwsDuring = (fault: string): Case => ({
   beforeInput: (table) => table.fault === fault && Promise.reject(new Error('no input')),
@@ -165,6 +179,12 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
   [
     'finds a service that skips a commit after an error, but commits the next record',
     (table, id, { commit }) => table.insert(id).then(commit, ignore),
+    { autoCommit: false, failFor: 15_000 },
+    FAILED,
+  ],
+  [
+    'finds a dropped input although the later ones are written right after the outage',
+    dropsOneInput,
     { autoCommit: false, failFor: 15_000 },
     FAILED,
   ],

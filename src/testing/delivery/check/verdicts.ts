@@ -123,9 +123,6 @@ export class Verdicts {
     if (requiredEffects <= 0) return;
     const effectCount = await sink.countEffectsBefore(commit, phase);
     if (effectCount >= requiredEffects) return;
-
-    // The service must continue, because a late write is the evidence of an early commit.
-    phase.stopDelayingCommits();
     throw await this.#judgeMissingEffects(commit, sink, requiredEffects);
   }
 
@@ -201,7 +198,9 @@ export class Verdicts {
     const explain = () => sink.restoreIfNeededAndExplain(commit, this.phase, requiredEffects);
     // The first call may undo the user's fault, which must not use up the timeout.
     let explanation = await explain();
-    // The evidence, such as a late write, may still be on its way.
+    // The service must continue, because a late write is the evidence of an early commit. Before
+    // the first count, however, the effects of its next inputs could have hidden the missing one.
+    this.phase.stopDelayingCommits();
     await this.context.waitUntil(async () => {
       explanation ??= await explain();
       return explanation !== undefined;
