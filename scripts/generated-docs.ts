@@ -25,7 +25,7 @@ const { latest } = require('./release/support');
  * Fills the installation blocks, and each code block after `<!-- examples/FILE -->` with that file,
  * which CI runs. A diff is written by hand, and its result must be a part of the file.
  */
-function withExamples(document: string): string {
+function fillBlocks(document: string): string {
   const read = (path: string): string => readFileSync(join(__dirname, '..', path), 'utf8');
   const text: string = fillInstallationBlocks(read(document), latest);
   return text.replace(
@@ -48,9 +48,9 @@ function listPages(): string[] {
 /** Returns the file names in docs/ and their contents. */
 export function generatedDocs(): ReadonlyMap<string, string> {
   return new Map([
-    ['../README.md', withExamples('README.md')],
-    ['../packages/python/README.md', withExamples('packages/python/README.md')],
-    ...listPages().map((page) => [page, withExamples(`docs/${page}`)] as const),
+    ['../README.md', fillBlocks('README.md')],
+    ['../packages/python/README.md', fillBlocks('packages/python/README.md')],
+    ...listPages().map((page) => [page, fillBlocks(`docs/${page}`)] as const),
     ['reference/apis.md', apisText()],
     ['reference/authorization.md', authorizationText()],
     ['reference/differences.md', differencesText()],

@@ -23,8 +23,8 @@ const SECTIONS = {
 };
 
 /**
- * Whether no tag that starts with `prefix` has a higher version. The rerun of an old release must
- * not move the image's tag `latest` or the action's tag back.
+ * Whether this is the highest version among the tags that start with `prefix`. The rerun of an old
+ * release must not move the image's tag `latest` or the action's tag back.
  */
 function isHighestVersion(prefix = 'v') {
   const tags = git('ls-remote', '--tags', '--refs', '--sort=-v:refname', 'origin', `${prefix}*`);
