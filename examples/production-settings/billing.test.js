@@ -33,10 +33,11 @@ test('orders from transactions get their invoices', async () => {
 
 test('a rolling restart loses no order', async () => {
   for (const node of [1, 2, 3]) {
-    await Promise.all([broker.restart(node), broker.produce('orders', ordersOf(node))]);
+    const orders = ordersOf(node);
+    await Promise.all([broker.restart(node), broker.produce('orders', orders)]);
+    // A retry may write an invoice twice, so this does not count them.
+    for (const { value } of orders) {
+      await broker.waitForMessages('invoices', 1, { where: { value }, timeout: 45_000 });
+    }
   }
-  // A retry may write an invoice twice, so this does not count them.
-  for (const { value } of ORDERS) {
-    await broker.waitForMessages('invoices', 1, { where: { value }, timeout: 45_000 });
-  }
-}, 120_000);
+}, 180_000);

@@ -22,6 +22,16 @@ export const MISSING_KEY: Mistake = {
   failure: /\+ +"partition": \d/,
 };
 
+const MISSING_RETRY: Mistake = {
+  name: 'gives up after one failed write',
+  edits: {
+    'kafka.producer({': 'kafka.producer({ retry: { retries: 0 },',
+    '[{ key, value }] })': '[{ key, value }] }).catch(console.error)',
+  },
+  test: 'rolling restart',
+  failure: /waitForMessages.* timed out.*unread 0/s,
+};
+
 export const MISTAKES: readonly Mistake[] = [
   MISSING_KEY,
   {
@@ -82,13 +92,17 @@ export const MISTAKES: readonly Mistake[] = [
     test: 'from transactions',
     failure: /3 of 12 messages.*unread 0/,
   },
+  MISSING_RETRY,
   {
-    name: 'gives up after one failed write',
+    ...MISSING_RETRY,
+    // If the test does not wait for this service, its first write comes after the last restart.
+    name: `falls behind and ${MISSING_RETRY.name}`,
     edits: {
-      'kafka.producer({': 'kafka.producer({ retry: { retries: 0 },',
-      '[{ key, value }] })': '[{ key, value }] }).catch(console.error)',
+      ...MISSING_RETRY.edits,
+      [HANDLER]: `let warmUp;
+        ${HANDLER}
+        warmUp ??= require('node:timers/promises').setTimeout(5_000);
+        await warmUp;`,
     },
-    test: 'rolling restart',
-    failure: /waitForMessages.* timed out.*unread 0/s,
   },
 ];
