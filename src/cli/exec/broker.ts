@@ -86,7 +86,10 @@ export async function describeUnusedFaults(broker: TestBroker): Promise<string |
   }
 }
 
-/** Returns the path of a file that does not exist yet, and that this process deletes at exit. */
+/**
+ * Returns the path of a file that does not exist yet, and that this process deletes at exit. The
+ * name is random, so that no other user can create the file first.
+ */
 export function reserveTemporaryFile(): string {
   const file = join(tmpdir(), `ottla-${randomUUID()}`);
   process.on('exit', () => rmSync(file, { force: true }));

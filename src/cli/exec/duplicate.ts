@@ -2,7 +2,7 @@
  * Counts the records that the option `duplicate` has duplicated. All brokers under one `ottla exec`
  * append lines of `topic count` to one file. They do so immediately, because they may be killed.
  */
-import { readFileSync } from 'node:fs';
+import { appendFileSync, readFileSync } from 'node:fs';
 import { invariant } from '../../base/invariant';
 import { pluralize } from '../../base/pluralize';
 import { sum } from '../../base/sum';
@@ -11,6 +11,8 @@ import { printError } from '../shared/output';
 
 /** Returns the callback with which a broker reports the records that it has duplicated. */
 export function createDuplicateCounter(file: string): (topic: string, count: number) => void {
+  // The file is in the temporary directory, where other users must not be able to add counts.
+  appendFileSync(file, '', { mode: 0o600 });
   const append = openLogFile(file);
   return (topic, count) => append(`${topic} ${count}\n`);
 }

@@ -1,15 +1,18 @@
 /**
  * Lets the brokers of a test runner's workers find each other. Only one process can listen on a
  * Unix socket or named pipe, so it is also a lock, and one that needs no native module.
+ *
+ * The server sends the broker's token and the variables for the tests, so each side must be able to
+ * trust the other. Only the directory of the socket ensures that. SECURITY.md covers named pipes.
  */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { connect, createServer, Server, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { systemErrorCode } from '../../base/system-error';
+import { ensureUserDir, getUserDirPath } from '../shared/user-dir';
 
 /** The longest path of a Unix socket on macOS. The limit of Linux is slightly higher. */
 const MAX_PATH_BYTES = 103;
@@ -19,11 +22,11 @@ const RETRY_DELAY_MS = 50;
 const MAX_REFUSALS = 40;
 
 /**
- * The first process that calls this with a name gets a server, until it closes that or exits. The
- * others get a connection to it.
+ * The first process of this user that calls this with a name gets a server, until it closes that or
+ * exits. The others get a connection to it. Throws an OperatorError if the directory is not private.
  */
 export async function listenOrConnect(name: string): Promise<Server | Socket> {
-  const path = choosePath(name);
+  const path = preparePath(name);
   let refusals = 0;
   for (;;) {
     const server = await tryListen(path);
@@ -76,10 +79,9 @@ async function tryListen(path: string): Promise<Server | undefined> {
   }
 }
 
-function choosePath(name: string): string {
-  const hash = createHash('sha256').update(name).digest('hex');
-  const file = `ottla-${hash.slice(0, HASH_DIGITS)}`;
-  if (process.platform === 'win32') return `\\\\.\\pipe\\${file}`;
-  const path = join(tmpdir(), file);
-  return Buffer.byteLength(path) <= MAX_PATH_BYTES ? path : join('/tmp', file);
+function preparePath(name: string): string {
+  const file = createHash('sha256').update(name).digest('hex').slice(0, HASH_DIGITS);
+  if (process.platform === 'win32') return `\\\\.\\pipe\\ottla-${file}`;
+  const isTooLong = Buffer.byteLength(join(getUserDirPath(), file)) > MAX_PATH_BYTES;
+  return join(isTooLong ? ensureUserDir('/tmp') : ensureUserDir(), file);
 }

@@ -47,7 +47,7 @@ export function buildClientProperties(
   const settings = readSettings(flags, env);
   rejectTlsVariables(env);
 
-  const localBroker = readLocalBroker();
+  const localBroker = readLocalBroker(env);
   // The hosts of the admin API come last, because they do not reveal the port of Kafka's API.
   const servers =
     flags.brokers ??
@@ -101,9 +101,9 @@ function rejectTlsVariables(env: Environment): void {
 }
 
 /** Reads the `address` and `protocol` of this container's broker. Empty if none has started. */
-function readLocalBroker(): Properties {
-  const file = getAddressFilePath();
-  return existsSync(file) ? readProperties(file) : new Map();
+function readLocalBroker(env: Environment): Properties {
+  const file = getAddressFilePath(env);
+  return file !== undefined && existsSync(file) ? readProperties(file) : new Map();
 }
 
 /** Drops the ports of the admin API, which ottla lacks, so that Kafka's usual port applies. */

@@ -9,6 +9,7 @@ import {
   readZooKeeperConfig,
 } from '../../../src/cli/container/zookeeper/config';
 import { parseConnect } from '../../../src/cli/container/zookeeper/messages';
+import { getUserDirPath } from '../../../src/cli/shared/user-dir';
 import { silentLogger } from '../../../src/platform/logging/logger';
 import { skipOnWindows } from '../../support/skip';
 
@@ -92,9 +93,9 @@ test.each([
   expect(parsed.chroot).toBe(chroot);
 });
 
-test('if its directory is unusable, the metadata goes where people mount no volume for ZooKeeper', () => {
+test('if its directory is unusable, the metadata goes to a temporary one that only this user can write', () => {
   const role = { ...readZooKeeperConfig({}, undefined), dataDir: `${__filename}/data` };
-  expect(dirname(prepareSubstituteDir(role, silentLogger))).toBe(tmpdir());
+  expect(dirname(prepareSubstituteDir(role, silentLogger))).toBe(getUserDirPath());
 });
 
 skipOnWindows('volumes have POSIX paths').test.each([

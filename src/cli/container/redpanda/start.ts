@@ -1,8 +1,7 @@
 /** `redpanda start` and `rpk redpanda start` in the image: runs the node of the container. */
 
 import { writeFileSync } from 'node:fs';
-import { hostname, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { hostname } from 'node:os';
 import { ANY_FREE_PORT } from '../../../base/addresses';
 import { invariant } from '../../../base/invariant';
 import { OperatorError } from '../../../base/operator-error';
@@ -20,6 +19,7 @@ import { nodePlatform } from '../../../platform/node';
 import { type Address, hostAndPort, isWildcardAddress } from '../../../settings/listeners';
 import { printError } from '../../shared/output';
 import { runContainer } from '../command';
+import type { Variables } from '../container';
 import { ALL_INTERFACES } from '../listeners';
 import { formatLogLine, ignoreWriteErrors, printLogLine } from '../log-lines';
 import { DEFAULT_CLUSTER_ID } from '../translate';
@@ -57,19 +57,24 @@ export async function startAsRedpanda(command: readonly string[]): Promise<boole
   return true;
 }
 
-/** Returns the path of the file that tells `rpk` in this container how to reach the node. */
-export function getAddressFilePath(): string {
-  return join(tmpdir(), 'ottla-rpk.properties');
+/**
+ * Returns the path of the file that tells `rpk` in this container how to reach the node. Outside
+ * the image there is none, because another user could make `rpk` send its password elsewhere.
+ */
+export function getAddressFilePath({ OTTLA_READY_FILE }: Variables): string | undefined {
+  return OTTLA_READY_FILE ? `${OTTLA_READY_FILE}.address` : undefined;
 }
 
 function writeAddressFile(plan: NodePlan): void {
+  const file = getAddressFilePath(process.env);
+  if (file === undefined) return;
   const [listener] = plan.listeners;
   invariant(listener !== undefined, 'the node has a listener');
   const host = isWildcardAddress(listener.host) ? '127.0.0.1' : listener.host;
   const address = hostAndPort({ host, port: listener.port });
   const protocol = protocolOf(plan, listener.name);
   try {
-    writeFileSync(getAddressFilePath(), `address=${address}\nprotocol=${protocol}\n`);
+    writeFileSync(file, `address=${address}\nprotocol=${protocol}\n`);
   } catch (error) {
     printError(`ottla: rpk in this container needs --brokers: ${errorMessage(error)}`);
   }

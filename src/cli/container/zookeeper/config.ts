@@ -4,13 +4,13 @@
  */
 
 import { accessSync, constants, cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { invariant } from '../../../base/invariant';
 import { OperatorError } from '../../../base/operator-error';
 import type { Logger } from '../../../platform/platform';
 import type { Properties } from '../../../settings/settings';
 import { readProperties } from '../../shared/properties-file';
+import { ensureUserDir } from '../../shared/user-dir';
 import { hasVariable, type Variables } from '../container';
 import { formatChownCommand } from '../existing-data';
 import { ALL_INTERFACES } from '../listeners';
@@ -272,7 +272,7 @@ export function prepareSubstituteDir(
   const anonymousVolume = [ZOOKEEPER_VOLUME, WURSTMEISTER_VOLUME].find((path) =>
     mounts.anonymousPaths.includes(path),
   );
-  const fallbackDir = join(anonymousVolume ?? tmpdir(), 'ottla-zookeeper');
+  const fallbackDir = anonymousVolume && join(anonymousVolume, 'ottla-zookeeper');
   try {
     mkdirSync(parentDir, { recursive: true });
     accessSync(existsSync(dir) ? dir : parentDir, constants.W_OK);
@@ -285,11 +285,11 @@ export function prepareSubstituteDir(
       error,
       fix,
     });
-    return fallbackDir;
+    return fallbackDir ?? join(ensureUserDir(), 'zookeeper');
   }
 
   // After the suggested chown, the brokers still need the metadata in the fallback directory.
-  if (anonymousVolume !== undefined && hasClusters(fallbackDir) && !hasClusters(dir)) {
+  if (fallbackDir !== undefined && hasClusters(fallbackDir) && !hasClusters(dir)) {
     cpSync(fallbackDir, dir, { recursive: true });
   }
   return dir;

@@ -25,7 +25,7 @@ test('standard error and the admin port say that the node is ready; the port rej
       '--schema-registry-addr',
       '127.0.0.1:0,127.0.0.1:0',
     ],
-    { ...ENV, KAFKA_LOG_DIRS: place.path('data'), TMPDIR: place.dir },
+    { ...ENV, KAFKA_LOG_DIRS: place.path('data') },
   );
   try {
     await server.until(/Kafka Server started/);
