@@ -13,6 +13,11 @@ const root = resolve(__dirname, '..');
 
 /** These only make ottla faster. Each loads a second package, which is built for one system. */
 const ADD_ONS = ['@node-rs/crc32', 'ffi-rs'];
+/**
+ * The package.json for an add-on that is left out. Without it, Node.js would search the parent
+ * directories, and could load what another user has put into /tmp/node_modules.
+ */
+const PLACEHOLDER = { description: 'ottla runs without this package.', exports: {} };
 const THIS_SYSTEM = `${process.platform}-${process.arch}`;
 const ALL_SYSTEMS = ['darwin', 'linux', 'win32'].flatMap((name) => [
   `${name}-arm64`,
@@ -28,6 +33,7 @@ const ASSETS = [...CODEC_FILES, 'yargs/locales/en.json'];
 
 const exists = (path) => fs.existsSync(join(root, path));
 const filesIn = (dir) => fs.readdirSync(join(root, dir)).map((name) => `${dir}/${name}`);
+const manifestOf = (name) => `node_modules/${name}/package.json`;
 const lockFor = (system) =>
   `node_modules/fs-native-extensions/prebuilds/${system}/fs-native-extensions.node`;
 
@@ -115,6 +121,9 @@ function writeFiles(dir, { hasAddOns }) {
     });
   };
   for (const path of paths) write(path, fs.readFileSync(join(root, path)));
+  for (const name of ADD_ONS.filter((addOn) => !paths.has(manifestOf(addOn)))) {
+    write(manifestOf(name), `${JSON.stringify(PLACEHOLDER, null, 2)}\n`);
+  }
   const { name, version, description, license, type, bin, engines } = manifest;
   const reduced = { name, version, description, license, type, bin, engines };
   write('package.json', `${JSON.stringify(reduced, null, 2)}\n`);

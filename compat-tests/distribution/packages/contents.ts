@@ -1,6 +1,7 @@
 /** Checks that the release artifacts have one version, all licenses, and every file ottla loads. */
-import { deepEqual, doesNotMatch, equal, match, ok } from 'node:assert';
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { deepEqual, doesNotMatch, equal, match, ok, throws } from 'node:assert';
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
 import { runOrThrow, Server } from '../../support/process';
 import { launcher, READY_LINE } from './archive';
@@ -28,11 +29,12 @@ function checkVersionAndLicenses(dir: string): void {
   equal(read(dir, 'LICENSE'), read(ROOT, 'LICENSE'));
   equal(read(dir, 'NOTICE'), read(ROOT, 'NOTICE'));
   const licenses = read(dir, 'THIRD-PARTY-LICENSES.txt');
-  const installed = filesIn(dir).flatMap(
-    (path) => path.match(/node_modules\/((?:@[^/]+\/)?[^@/]+)$/)?.[1] ?? [],
-  );
+  // The placeholder of an add-on has only a package.json, and needs no license.
+  const installed = filesIn(dir)
+    .filter((path) => basename(path) !== 'package.json')
+    .flatMap((path) => path.match(/.*node_modules\/((?:@[^/]+\/)?[^@/]+)\//)?.[1] ?? []);
   ok(installed.includes('yargs'), `${dir} has no packages`);
-  const missing = [...installed, 'jose', 'unbash', 'preact'].filter(
+  const missing = [...new Set(installed), 'jose', 'unbash', 'preact'].filter(
     (name) => !RegExp(`^${name}( \\d.*)?$`, 'm').test(licenses),
   );
   deepEqual(missing, []);
@@ -66,11 +68,27 @@ const COMPOSE = `services:
     ports: ["9092:9092"]
 `;
 
+/**
+ * Another user can do this in /tmp. Node.js looks there for each package that is missing in a
+ * directory below it, such as the cache of the jar. These packages print their names if they load.
+ */
+function plantPackages(dir: string): void {
+  const { packages } = JSON.parse(read(ROOT, 'package-lock.json'));
+  for (const path of Object.keys(packages)) {
+    if (path === '' || packages[path].dev) continue;
+    mkdirSync(join(dir, path), { recursive: true });
+    writeFileSync(join(dir, path, 'index.js'), `console.error('loaded the foreign ${path}');`);
+  }
+}
+
 /** Uses each part of ottla that loads a package or a file of its own. */
 function useEverything(node: string, files: string): Promise<void> {
   return inProject(undefined, async ({ dir, env, run, runOrThrow }) => {
     // The copy cannot find the packages of the repository.
     cpSync(files, join(dir, 'app'), { recursive: true });
+    plantPackages(dir);
+    // A broker with a control port never asks for this add-on, but `ottla start` does.
+    throws(() => createRequire(join(dir, 'app/dist/ottla.js')).resolve('ffi-rs'));
     const command = (line: string): string[] => ['app/dist/ottla.js', ...line.split(' ')];
     const start = 'start --data data --port 0 --control --json --http-port 0 --console';
     const broker = new Server(node, command(`${start} --registry-port 0`), env, dir);
