@@ -14,6 +14,7 @@ import { nodeFiles } from '../../platform/node';
 import type { Logger } from '../../platform/platform';
 import { ConfigProviders } from '../../settings/config-providers';
 import { ignoredSecurityProblem } from '../../settings/ignored-security';
+import type { ControllerAddress } from '../../settings/listeners';
 import { merge } from '../../settings/merge';
 import { isKnownSetting, type Properties } from '../../settings/settings';
 import { ExitError, USAGE } from '../shared/output';
@@ -84,7 +85,20 @@ export function translate(
   warnOfIgnoredBitnamiVariables(variables, log);
 
   const plan = planOf(properties, parseTopicsToCreate(variables, log));
-  return { plan, zookeeper, isZooKeeperSecured };
+  return { plan: fillControllerHosts(plan), zookeeper, isZooKeeperSecured };
+}
+
+/** Kafka 3.5 accepts a voter such as `0@:9093`, because Java resolves an empty host to loopback. */
+function fillControllerHosts(plan: NodePlan): NodePlan {
+  const fillHost = (address: ControllerAddress) => ({
+    ...address,
+    host: address.host || 'localhost',
+  });
+  return {
+    ...plan,
+    voters: plan.voters.map(fillHost),
+    bootstrapServers: plan.bootstrapServers.map(fillHost),
+  };
 }
 
 /**

@@ -147,3 +147,15 @@ test('the directory of a single node is left alone', async () => {
     plan({ a: broker('a', 1), b: broker('b', 2) }, { data: place.path('single') }),
   ).rejects.toThrow('data of a single node');
 });
+
+test('nodes whose only voter has no host are separate clusters', async () => {
+  const node = (name: string, port: number) =>
+    broker(name, port, {
+      KAFKA_NODE_ID: 0,
+      KAFKA_PROCESS_ROLES: 'broker,controller',
+      KAFKA_CONTROLLER_QUORUM_VOTERS: '0@:9093',
+      KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER',
+      KAFKA_LISTENERS: 'PLAINTEXT://:9092,OUT://:9094,CONTROLLER://:9093',
+    });
+  expect(await plan({ a: node('a', 1), b: node('b', 2) })).toHaveLength(2);
+});

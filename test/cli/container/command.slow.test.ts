@@ -58,6 +58,17 @@ test('`ottla start` also tells the health check that it is ready', async () => {
   await eventually(() => existsSync(place.path('ready')));
 });
 
+test('a node starts if its voter has no host', async () => {
+  const server = await start({
+    KAFKA_NODE_ID: '0',
+    KAFKA_PROCESS_ROLES: 'controller,broker',
+    KAFKA_LISTENERS: 'PLAINTEXT://localhost:0,CONTROLLER://localhost:0',
+    KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER',
+    KAFKA_CFG_CONTROLLER_QUORUM_VOTERS: '0@:9093',
+  });
+  expect(server.stdout).toContain('nodeId=0]');
+});
+
 test('a data directory keeps its cluster id, with a warning', async () => {
   await (await start({ CLUSTER_ID: 'any text' })).stop();
   const { stdout } = await start({ CLUSTER_ID: 'other' });

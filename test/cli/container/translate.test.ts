@@ -394,3 +394,19 @@ test("KAFKA_TLS_INTER_BROKER_AUTH applies although a space follows the listener'
   });
   expect(settings['listener.name.ssl.ssl.client.auth']).toBe('required');
 });
+
+describe('a controller without a host is on localhost', () => {
+  test.each([
+    ['KAFKA_CFG_CONTROLLER_QUORUM_VOTERS', '0@:9093', '0@localhost:9093'],
+    ['KAFKA_CONTROLLER_QUORUM_VOTERS', '1@:9093, 2@b:9093', '1@localhost:9093,2@b:9093'],
+    ['KAFKA_CONTROLLER_QUORUM_VOTERS', '1@CONTROLLER://:9093', '1@localhost:9093'],
+    ['KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS', ':9093', 'localhost:9093'],
+  ])('in %s=%s', (variable, value, expected) => {
+    expect(Object.values(read({ [variable]: value }))).toContain(expected);
+  });
+
+  test('in a mounted file', () => {
+    const files = { '/mnt/shared/config/server.properties': 'controller.quorum.voters=1@:9093' };
+    expect(read({}, files)['controller.quorum.voters']).toBe('1@localhost:9093');
+  });
+});
