@@ -13,7 +13,7 @@ import type * as Container from './container/command';
 import type * as Redpanda from './container/redpanda/start';
 import { KAFKA_TOOLS } from './kafka-scripts';
 import type * as Scripts from './kafka-scripts/run';
-import { reportFailure } from './shared/output';
+import { ExitError, reportFailure, USAGE } from './shared/output';
 
 // image/build/layout.sh creates a link for each tool.
 export { KAFKA_TOOLS };
@@ -64,6 +64,11 @@ async function dispatch(args: readonly string[], importYargs: ImportYargs): Prom
 
   const toolName = command.replace(/\.sh$/, '');
   const loadTool = Object.hasOwn(KAFKA_TOOLS, toolName) ? KAFKA_TOOLS[toolName] : undefined;
+  if (loadTool === undefined && toolName.startsWith('kafka-')) {
+    // yargs would blame the options of the script.
+    const advice = 'See docs/reference/kafka-tools.md for the supported scripts.';
+    throw new ExitError(USAGE, `ottla does not support ${toolName}. ${advice}`);
+  }
   if (loadTool === undefined) return runYargs(args);
   const { runToolAndExit }: typeof Scripts = require('./kafka-scripts/run');
   return runToolAndExit(toolName, loadTool(), commandArgs);

@@ -24,6 +24,8 @@ export interface NamedOption extends Option {
 export interface Syntax {
   /** The options by name, without dashes. If this is missing, all arguments are positional. */
   readonly options?: Readonly<Record<string, Option>>;
+  /** The commands that ottla supports, if the first positional argument names one. */
+  readonly commands?: readonly string[];
   /** The options of Kafka's script that ottla does not have. The error message says so. */
   readonly unsupported?: readonly string[];
   /**
@@ -39,7 +41,7 @@ export class Arguments {
   readonly #optionOrder: string[] = [];
   readonly #valuesByOption = new Map<string, string[]>();
 
-  /** Parses `argv`. Throws a UsageError if an option is unknown or lacks its value. */
+  /** Parses `argv`. Throws a UsageError for an unknown command or option, or a missing value. */
   constructor(
     argv: readonly string[],
     private readonly syntax: Syntax,
@@ -50,6 +52,8 @@ export class Arguments {
       else if (word === '--') this.#positionals.push(...remainingWords.splice(0));
       else if (isOption(word)) this.#readOption(word, remainingWords);
       else this.#positionals.push(word);
+      // The options that follow an unsupported command are unknown too, but they are not the cause.
+      this.#checkCommand();
     }
   }
 
@@ -61,6 +65,15 @@ export class Arguments {
   /** The names of the options in the order of the command line, with repetitions. */
   get optionOrder(): readonly string[] {
     return this.#optionOrder;
+  }
+
+  /** Returns the command of a tool without other positional arguments, or throws a UsageError. */
+  requireCommand<Name extends string>(commands: readonly Name[]): Name {
+    const command = commands.find((name) => name === this.#positionals[0]);
+    if (command === undefined) throw new UsageError(`name a command: ${commands.join(', ')}`);
+    // The message omits the argument, because it can be part of an unquoted password.
+    if (this.#positionals.length > 1) throw new UsageError('unexpected argument');
+    return command;
   }
 
   has(name: string): boolean {
@@ -133,6 +146,13 @@ export class Arguments {
   checkNeedsOneOf(name: string, alternatives: readonly string[]): void {
     if (!this.has(name) || this.hasAny(...alternatives)) return;
     throw new UsageError(`--${name} needs --${alternatives.join(' or --')}`);
+  }
+
+  #checkCommand(): void {
+    const { commands } = this.syntax;
+    const [command] = this.#positionals;
+    if (commands === undefined || command === undefined || commands.includes(command)) return;
+    throw new UsageError(`ottla supports ${commands.join(', ')}, but not '${command}'`);
   }
 
   /** Records an option. If its value is a separate word, removes that from `remainingWords`. */

@@ -6,7 +6,7 @@ import { ZERO_UUID } from '../../base/ids';
 import { hostAndPort } from '../../settings/listeners';
 import { describeQuorum, type Quorum } from '../../tools/admin/quorum';
 import { retryUntilTimeout } from '../shared/retry';
-import { type Arguments, defineFlag, UsageError } from './arguments';
+import { defineFlag, UsageError } from './arguments';
 import { CONNECTION_OPTIONS, CONTROLLER_OPTION, waitForCluster } from './connection';
 import { alignCells } from './table';
 import type { Tool } from './tool';
@@ -26,6 +26,8 @@ const REPLICATION_HEADINGS = [
   'Status',
 ];
 
+const CLUSTER_COMMANDS = ['cluster-id'];
+const QUORUM_COMMANDS = ['describe'];
 const COMMON_OPTIONS = {
   'bootstrap-server': { ...CONNECTION_OPTIONS['bootstrap-server'], aliases: ['b'] },
   'bootstrap-controller': { ...CONTROLLER_OPTION, aliases: ['C'] },
@@ -35,9 +37,10 @@ const COMMON_OPTIONS = {
 export const CLUSTER: Tool = {
   summary: 'with the command cluster-id, prints the id of the cluster',
   isArgparse: true,
+  commands: CLUSTER_COMMANDS,
   options: COMMON_OPTIONS,
   async run(args, context) {
-    checkCommand(args, 'cluster-id');
+    args.requireCommand(CLUSTER_COMMANDS);
     const { clusterId } = await waitForCluster(args, context);
     await context.print(`Cluster ID: ${clusterId}`);
   },
@@ -46,6 +49,7 @@ export const CLUSTER: Tool = {
 export const QUORUM: Tool = {
   summary: 'with the command describe, prints the state of the controllers',
   isArgparse: true,
+  commands: QUORUM_COMMANDS,
   options: {
     ...COMMON_OPTIONS,
     status: defineFlag('print a summary'),
@@ -53,7 +57,7 @@ export const QUORUM: Tool = {
     'human-readable': defineFlag('with --replication, print ages instead of timestamps'),
   },
   async run(args, context) {
-    checkCommand(args, 'describe');
+    args.requireCommand(QUORUM_COMMANDS);
     args.checkExcludes('status', ['replication', 'human-readable']);
     if (!args.hasAny('status', 'replication')) {
       throw new UsageError('describe needs --status or --replication');
@@ -69,13 +73,6 @@ export const QUORUM: Tool = {
     return context.print(...formatReplication(quorum, formatTime));
   },
 };
-
-function checkCommand(args: Arguments, supportedCommand: string): void {
-  const command = args.positionals.join(' ');
-  if (command !== supportedCommand) {
-    throw new UsageError(`ottla supports only the command ${supportedCommand}, not '${command}'`);
-  }
-}
 
 function findLeader({ currentVoters, leaderId }: Quorum): Replica | undefined {
   return currentVoters.find(({ replicaId }) => replicaId === leaderId);

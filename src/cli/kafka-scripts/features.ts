@@ -65,6 +65,7 @@ const OPTIONS_BY_COMMAND: Readonly<Record<Command, readonly string[]>> = {
 export const FEATURE_TOOL: Tool = {
   summary: `shows and changes the levels of features. The commands are ${COMMANDS.join(', ')}`,
   isArgparse: true,
+  commands: COMMANDS,
   options: { ...CONNECTION_OPTIONS, 'bootstrap-controller': CONTROLLER_OPTION, ...COMMAND_OPTIONS },
   async run(args, context) {
     const command = parseCommand(args);
@@ -84,12 +85,7 @@ export const FEATURE_TOOL: Tool = {
 };
 
 function parseCommand(args: Arguments): Command {
-  const text = args.positionals.join(' ');
-  const command = COMMANDS.find((name) => name === text);
-  if (command === undefined) {
-    throw new UsageError(`ottla supports ${COMMANDS.join(', ')}, not '${text}'`);
-  }
-
+  const command = args.requireCommand(COMMANDS);
   for (const option of args.filterPresent(Object.keys(COMMAND_OPTIONS))) {
     if (!OPTIONS_BY_COMMAND[command].includes(option)) {
       throw new UsageError(`${command} has no option --${option}`);

@@ -24,7 +24,6 @@ import type { Print, Tool } from './tool';
 
 /** All commands accept all flags, and ignore those that they do not use. */
 interface Flags extends ConnectionFlags {
-  readonly help?: boolean;
   readonly watch?: boolean;
   readonly 'exit-when-healthy'?: boolean;
   readonly partitions?: string;
@@ -78,24 +77,48 @@ const COMMANDS = new Map<string, Command>([
   ['topic ls', { api: 'kafka', run: runTopicList }],
 ]);
 const WORDS_PER_COMMAND = 2;
+/** Matches the global flags without a value that ottla does not support. */
+const UNSUPPORTED_SWITCH = /tls-enabled$|^ignore-profile$/;
 
 export const RPK: Tool = {
   summary: SUMMARY,
   async run(args, { connect, print, env }) {
-    const { flags, words } = parseCommandLine(splitRpkArgs(args.positionals));
-    if (flags.help || words.length === 0) {
-      await print(`${SUMMARY}.`);
-      return 0;
-    }
-
-    const name = words.slice(0, WORDS_PER_COMMAND).join(' ');
+    const commandLine = splitRpkArgs(args.positionals);
+    // The command comes first, because the flags of an unsupported one are unknown too.
+    const { name, wantsHelp } = findCommandName(commandLine);
+    if (wantsHelp) return printSummary(print);
     const command = COMMANDS.get(name);
-    if (command === undefined) throw new UsageError(`${SUMMARY}, but not '${name}'`);
+    if (name !== '' && command === undefined) throw new UsageError(`${SUMMARY}, but not '${name}'`);
 
+    const { flags, words } = parseCommandLine(commandLine);
+    if (command === undefined) return printSummary(print);
     const client = await connect(buildClientProperties(flags, env, command.api));
     return command.run({ client, print, flags, topics: words.slice(WORDS_PER_COMMAND) });
   },
 };
+
+async function printSummary(print: Print): Promise<number> {
+  await print(`${SUMMARY}.`);
+  return 0;
+}
+
+/** Accepts any flags. The word after an unknown flag counts as its value. */
+function findCommandName(args: string[]): { name: string; wantsHelp: boolean } {
+  const { values, tokens } = parseArgs({ args, options: RPK_OPTIONS, strict: false, tokens: true });
+  const words: string[] = [];
+  let expectsValue = false;
+  for (const token of tokens) {
+    if (token.kind === 'positional' && !expectsValue) words.push(token.value);
+    expectsValue = token.kind === 'option' && !token.inlineValue && mayTakeValue(token.name);
+  }
+  const name = words.slice(0, WORDS_PER_COMMAND).join(' ');
+  return { name, wantsHelp: values.help === true };
+}
+
+/** `parseArgs` has already taken the value of a supported flag. */
+function mayTakeValue(flag: string): boolean {
+  return !Object.hasOwn(RPK_OPTIONS, flag) && !UNSUPPORTED_SWITCH.test(flag);
+}
 
 function parseCommandLine(args: string[]): { flags: Flags; words: string[] } {
   try {

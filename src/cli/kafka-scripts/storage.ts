@@ -11,7 +11,7 @@ import { translate } from '../container/translate';
 import { explainVolume } from '../container/volumes';
 import { FAILED } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
-import { type Arguments, UsageError } from './arguments';
+import type { Arguments } from './arguments';
 import {
   describeStorage,
   FORMAT_OPTIONS,
@@ -27,16 +27,15 @@ interface NodeConfig {
   readonly isSingleNode: boolean;
 }
 
+const COMMANDS = ['format', 'info', 'random-uuid'] as const;
+
 export const STORAGE: Tool = {
   summary: 'the commands are format, info and random-uuid',
   isArgparse: true,
+  commands: COMMANDS,
   options: FORMAT_OPTIONS,
   async run(args, context) {
-    const [command = '', ...extraWords] = args.positionals;
-    // The message omits the argument, because it can be part of an unquoted password.
-    if (extraWords.length > 0) throw new UsageError('unexpected argument');
-
-    switch (command) {
+    switch (args.requireCommand(COMMANDS)) {
       case 'info':
         return runInfo(args, context);
       case 'format':
@@ -45,8 +44,6 @@ export const STORAGE: Tool = {
       case 'random-uuid':
         await context.print(generateUuid());
         return 0;
-      default:
-        throw new UsageError(`ottla supports format, info and random-uuid, not '${command}'`);
     }
   },
 };

@@ -72,6 +72,7 @@ export const UTILITY_BELT: Tool = {
     ...Array.from(COMMANDS, ([name, { parameters }]) => `  ${name} ${parameters.join(' ')}`),
   ].join('\n'),
   isArgparse: true,
+  commands: [...COMMANDS.keys()],
   options: {
     'bootstrap-server': defineValue(
       'host:port,…',
@@ -91,7 +92,7 @@ export const UTILITY_BELT: Tool = {
   async run(args, context) {
     const [name = '', ...values] = args.positionals;
     const command = COMMANDS.get(name);
-    if (command === undefined) throw new UsageError(`ottla does not support the command '${name}'`);
+    if (command === undefined) throw new UsageError('name a command');
     if (!command.isVariadic && values.length !== command.parameters.length) {
       throw new UsageError(`${name} needs ${command.parameters.join(' ')}`);
     }

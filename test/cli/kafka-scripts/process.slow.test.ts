@@ -103,3 +103,10 @@ skipOnWindows('Windows has no signals').test('zkServer stops cleanly on SIGTERM'
     await server.stop('SIGKILL');
   }
 });
+
+test('a script that ottla lacks is refused by its name, and not for an option', async () => {
+  expect(await place.run('kafka-producer-perf-test.sh', '--num-records', '1')).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining('does not support kafka-producer-perf-test.'),
+  });
+});
