@@ -13,13 +13,14 @@ import { extractStartFlags, readRedpandaNode, splitRpkArgs } from '../container/
 import { isRegistry } from '../container/registry/settings';
 import { translate } from '../container/translate';
 import { readProperties } from '../shared/properties-file';
-import { parseSettingPairs } from '../shared/values';
+import { parseSettingPairs, splitOption } from '../shared/values';
 import type { Service } from './file';
 import { findHostPath } from './mounts';
 import { type Call, findCalls } from './shell';
 import { UNKNOWN } from './shell-words';
 import { checkIdentity, checkUnsetReferences, withServiceContext } from './validation';
 import type { Variables } from './variables';
+import { IMAGE_ADVICE } from './written-settings';
 
 /** A broker or controller, as the compose file describes it. */
 export interface ComposeNode {
@@ -223,19 +224,18 @@ function findOverrides(
   serverFlags: readonly string[],
   calls: readonly Call[],
 ): Map<string, string> {
-  // The flags are expected as pairs of words: `--override name=value`.
-  const assignments = serverFlags.filter((word) => word.includes('='));
+  const assignments = serverFlags.flatMap(splitOption).filter((word) => word.includes('='));
   const overrides = new Map(parseSettingPairs(assignments, '--override'));
   const scramUsers = calls.flatMap(findScramUsers);
   if (scramUsers.length > 0) overrides.set('ottla.format.add.scram', scramUsers.join('\n'));
   return overrides;
 }
 
-/** Finds `--add-scram USER` and `-S USER`, but not the form `--add-scram=USER`. */
 function findScramUsers({ program, args }: Call): string[] {
   if (program !== 'kafka-storage') return [];
-  return args.filter(
-    (_arg, index) => args[index - 1] === '--add-scram' || args[index - 1] === '-S',
+  const words = args.flatMap(splitOption);
+  return words.filter(
+    (_word, index) => words[index - 1] === '--add-scram' || words[index - 1] === '-S',
   );
 }
 
@@ -249,7 +249,8 @@ function separateUnknownValues(values: ReadonlyMap<string, string>): {
   for (const [name, value] of values) {
     if (value.includes(UNKNOWN)) {
       notes.push(
-        `ottla does not run its command, so it does not know the value assigned to ${name}.`,
+        `ottla does not run its command, so it does not know the value assigned to ${name}. ` +
+          IMAGE_ADVICE,
       );
     } else {
       knownValues.set(name, value);

@@ -12,14 +12,17 @@ import { type PlacedNode, placeNodes } from './addresses';
 import {
   findBrokers,
   groupIntoClusters,
+  hasKafkaImage,
   looksLikeZooKeeper,
   readNode,
   runsRegistry,
 } from './brokers';
 import { readServices, type Service } from './file';
 import { placeRegistries } from './registries';
+import { checkScripts } from './script-checks';
 import { findCreatedTopics, type ServiceTopics } from './topics';
 import type { Variables } from './variables';
+import { describeWrittenSettings } from './written-settings';
 
 export interface ComposeCluster {
   /** The brokers come first. The first one creates the topics of the cluster. */
@@ -57,10 +60,13 @@ export async function readCompose(
   log: Logger,
 ): Promise<Compose> {
   const services = readActiveServices(file, options.shellVariables);
+  const brokers = findBrokers(services);
+  const otherServices = services.filter((service) => !brokers.includes(service));
   const { nodes, registryNotes } = await withFileContext(file, async () => {
-    const containerNodes = findBrokers(services).map((service) =>
-      readNode(service, options.variableOverrides, log),
-    );
+    const containerNodes = brokers.map((service) => {
+      const node = readNode(service, options.variableOverrides, log);
+      return { ...node, notes: [...node.notes, ...checkScripts(node, otherServices)] };
+    });
     const placedNodes = await placeNodes(containerNodes, services);
     return placeRegistries(placedNodes, services);
   });
@@ -76,7 +82,12 @@ export async function readCompose(
     throw createFileError(file, 'it has no Kafka service. Run `ottla start` without the file.');
   }
 
-  const reports = [...nodes, ...registryNotes, ...serviceTopics];
+  // Such a service may prepare a broker's files, or be a broker that ottla does not recognize.
+  const scriptNotes = otherServices.filter(hasKafkaImage).flatMap((service) => {
+    const note = describeWrittenSettings(service);
+    return note === undefined ? [] : [{ service, notes: [note] }];
+  });
+  const reports = [...nodes, ...registryNotes, ...scriptNotes, ...serviceTopics];
   const notes = reports.flatMap((report) => formatServiceNotes(report.service, report.notes));
   const clientNames = findContainerClients(serviceTopics, nodes).map(({ name }) => name);
   if (clientNames.length > 0) {

@@ -49,9 +49,6 @@ export interface Call {
 /** The calls whose results decide whether another call runs. Empty if no call decides it. */
 export type Condition = readonly Call[];
 
-/** The `program` of a pseudo-call that says: the script writes to the settings file `args[0]`. */
-export const SETTINGS_WRITE = '>';
-
 interface Scope extends VariableScope {
   readonly conditions: readonly Condition[];
   readonly functions: Map<string, Bash.Function['body']>;
@@ -98,8 +95,6 @@ const ARITHMETIC_ASSIGNMENT = /\+\+|--|(?<![=!])=(?!=)/;
 const TOPIC_CREATION = /(\s--create|topic create)\b/;
 /** Matches what separates the words in the source of `$(…)`. */
 const SUBSTITUTION_PUNCTUATION = /[\s\\()`"]+/g;
-/** Matches a redirection into a file with the settings of a broker, and captures its path. */
-const SETTINGS_REDIRECT = />\s*["']?([\w./-]*\b(?:server|kafka|broker)\.properties)/g;
 
 // These limits stop the evaluation of endless recursion, and of huge loops or files.
 const MAX_DEPTH = 30;
@@ -109,6 +104,15 @@ const MAX_SCRIPT_BYTES = 256 * 1024;
 
 /** Returns the calls that `command` would make in the container of the service, in their order. */
 export function findCalls(service: Service, command: readonly string[]): readonly Call[] {
+  return evaluate(service, command).calls;
+}
+
+/** Returns the files into which the scripts of `command` redirect output, in any branch. */
+export function findRedirectTargets(service: Service, command: readonly string[]): string[] {
+  return evaluate(service, command).redirectTargets;
+}
+
+function evaluate(service: Service, command: readonly string[]): CallCollector {
   const scope: Scope = {
     conditions: [],
     values: new Map(Object.entries(service.variables).map(([name, value = '']) => [name, [value]])),
@@ -128,10 +132,11 @@ export function findCalls(service: Service, command: readonly string[]): readonl
     if (!types.isNativeError(error) || error.name !== 'RangeError') throw error;
     collector.visitCall([UNKNOWN], scope);
   }
-  return collector.calls;
+  return collector;
 }
 
 class CallCollector {
+  readonly redirectTargets: string[] = [];
   readonly #calls: Call[] = [];
   #stepCount = 0;
   /** The jumps whose script, function or loop has not ended yet, oldest first. */
@@ -224,17 +229,17 @@ class CallCollector {
     // Like a shell, stop at the first syntax error.
     const syntaxError = errors?.[0];
     const statements = commands.filter(({ end }) => end < (syntaxError?.pos ?? Infinity));
-    if (isSourced) this.#catchJumps(['return'], () => this.#visitStatements(statements, scope));
-    else this.#catchJumps(JUMP_KEYWORDS, () => this.#visitStatements(statements, forkScope(scope)));
+    const scriptScope = isSourced ? scope : forkScope(scope);
+    const keywords = isSourced ? ['return'] : JUMP_KEYWORDS;
+    this.#catchJumps(keywords, () => this.#visitStatements(statements, scriptScope));
 
     if (syntaxError !== undefined) {
       const unparsedText = text.slice(statements.at(-1)?.end);
       this.#record(UNKNOWN, [unparsedText], scope);
     }
-    // These writes only cause a warning, so searching the text is precise enough.
-    for (const [, file = ''] of text.matchAll(SETTINGS_REDIRECT)) {
-      this.#record(SETTINGS_WRITE, [file], scope);
-    }
+    // Redirections are not evaluated. A variable in a path has its value at the end of the script.
+    const targets = statements.flatMap(listOutputWords);
+    this.redirectTargets.push(...targets.flatMap((word) => expandWord(word, scriptScope)));
   }
 
   /** Returns the calls that the statements add, or none once MAX_STEPS ends the evaluation. */
@@ -464,6 +469,16 @@ function readShellScript(path: string): string | undefined {
     if (systemErrorCode(error) === undefined) throw error;
     return undefined;
   }
+}
+
+/** Searches the syntax tree for the words that follow `>`, `>>` and the like. */
+function listOutputWords(node: Bash.SyntaxNode): Bash.Word[] {
+  if (node.type === 'Redirect') {
+    return node.target !== undefined && node.operator.includes('>') ? [node.target] : [];
+  }
+  const words: Bash.Word[] = [];
+  forEachChild(node, (child) => void words.push(...listOutputWords(child)));
+  return words;
 }
 
 function toProgramName(path: string): string {

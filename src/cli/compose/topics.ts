@@ -13,8 +13,9 @@ import { ExitError } from '../shared/output';
 import { parseSettingPairs } from '../shared/values';
 import { hasKafkaImage, START_PROGRAM } from './brokers';
 import type { Service } from './file';
-import { type Call, type Condition, findCalls, SETTINGS_WRITE } from './shell';
+import { type Call, type Condition, findCalls } from './shell';
 import { UNKNOWN } from './shell-words';
+import { IMAGE_ADVICE } from './written-settings';
 
 interface CreatedTopic extends PlannedTopic {
   /** The first host that the command connects to. Empty if it names none. */
@@ -59,6 +60,8 @@ const HARMLESS_PROGRAMS = new Set(
   kafka-cluster kafka-broker-api-versions kafka-metadata-quorum kafka-console-consumer
   kafka-get-offsets kafka-server-stop zookeeper-server-start`.split(/\s+/),
 );
+/** Scripts change settings and users with these programs, which ottla's image has. */
+const IMAGE_PROGRAMS = new Set(['sed', 'tee', 'cp', 'kafka-configs']);
 const GREP_PROGRAMS = new Set(['grep', 'egrep', 'fgrep']);
 const PRINT_PROGRAMS = new Set(['echo', 'printf']);
 const COMPARISON_PROGRAMS = new Set(['[', '[[', 'test']);
@@ -69,6 +72,8 @@ const RPK_SUBCOMMAND = /^(topic|group|cluster|redpanda|config|security|acl|user|
 const IMAGE_SCRIPT = /^\/(etc\/(confluent|kafka)\/docker|opt\/bitnami\/scripts)\//;
 /** Matches an argument with which `sed` or `tee` may change a settings file. */
 const FILE_EDIT_ARGUMENT = /^-[a-z]*i|^--in-place|\.properties$/;
+/** Matches a command that creates a user, also if it is the argument of another program. */
+const USER_CREATION = /kafka-configs.*--add-config.*SCRAM-SHA|kafka-storage.* (--add-scram|-S)/s;
 const TOPIC_ARGUMENT = /(--topic[= ]|topic create )\S+/;
 const TOPIC_NAME = /^[\w.-]+$/;
 const TOPIC_NAME_DELIMITER = /[^\w.-]+/;
@@ -109,6 +114,7 @@ export function findCreatedTopics(
     try {
       const command = parseCreateCommand(call);
       if (command !== undefined) collector.add(toTopics(command), call.conditions);
+      else if (skipsUsers(call, calls)) notes.add(describeSkippedUsers(call));
       else if (canChangeCluster(call)) notes.add(describeSkippedCall(call));
     } catch (error) {
       if (!(error instanceof OperatorError || error instanceof ExitError)) throw error;
@@ -289,6 +295,12 @@ function startsBroker({ program, args }: Call): boolean {
   return program === 'start' || START_PROGRAM.test(program);
 }
 
+function skipsUsers(call: Call, calls: readonly Call[]): boolean {
+  // The users of a broker's own `kafka-storage` are among its settings.
+  if (call.program === 'kafka-storage' && calls.some(startsBroker)) return false;
+  return USER_CREATION.test([call.program, ...call.args].join(' '));
+}
+
 function isImageStartup(call: Call): boolean {
   const { program, path } = call;
   if (IMAGE_SCRIPT.test(path) || path === '/entrypoint.sh') return true;
@@ -307,11 +319,10 @@ function isHarmless({ program, args }: Call): boolean {
 }
 
 function describeSkippedCall({ program, path, args }: Call): string {
-  if (program === SETTINGS_WRITE) {
-    return `ottla does not see what its command writes into ${args[0]}.`;
-  }
   if (path.includes(UNKNOWN)) return 'ottla does not understand a part of its command.';
   if (program === 'rpk') return `ottla does not run its rpk ${formatRpkSubcommand(args)}.`;
+
+  if (IMAGE_PROGRAMS.has(program)) return `ottla does not run its ${program}. ${IMAGE_ADVICE}`;
 
   const isScript = path.endsWith('.sh') || path.startsWith('.');
   if (program.startsWith('kafka-') || !isScript) return `ottla does not run its ${program}.`;
@@ -319,6 +330,11 @@ function describeSkippedCall({ program, path, args }: Call): string {
     `ottla cannot read its script ${path}, and creates no topics for it. It reads only mounted ` +
     'shell scripts, and after cd only those with an absolute path. Use --topics.'
   );
+}
+
+function describeSkippedUsers({ program }: Call): string {
+  const command = program.startsWith('kafka-') ? program : 'script';
+  return `ottla does not run its ${command}, which creates users. ${IMAGE_ADVICE}`;
 }
 
 /** Keeps only words such as `acl user create`, because the others can contain a password. */

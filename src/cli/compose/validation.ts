@@ -15,6 +15,7 @@ import { type Properties, Settings } from '../../settings/settings';
 import { STORE_LOCATION } from '../container/tls';
 import { translateVariables } from '../container/variables';
 import type { Service } from './file';
+import { describeWrittenSettings } from './written-settings';
 
 /** If these are too high, only transactions, share groups or new topics fail. */
 const NONESSENTIAL_REPLICATION_SETTINGS = [
@@ -96,7 +97,9 @@ export function explainStartupError(service: Service, error: unknown): unknown {
 export function toServiceError(service: Service, cause: unknown): OperatorError {
   const reason = errorMessage(cause).replace(/^ottla: /, '');
   const message = `service ${service.name}: ${appendVariableHint(reason, service)}`;
-  return new OperatorError(message, { cause });
+  // A script may write the very setting or file that is missing.
+  const scriptNote = describeWrittenSettings(service);
+  return new OperatorError(scriptNote ? `${message} ${scriptNote}` : message, { cause });
 }
 
 function checkTlsStoresExist(properties: Properties): void {

@@ -20,7 +20,7 @@ import { ExitError, printLine, USAGE } from '../shared/output';
 import { readProperties, writeProperties } from '../shared/properties-file';
 import { writeReadyFile } from '../shared/ready-file';
 import { exitOnFailure, stopOnSignals } from '../shared/signals';
-import { parseSettingPairs } from '../shared/values';
+import { parseSettingPairs, splitOption } from '../shared/values';
 import { warnOfBitnamiPort, warnOfClosedPorts } from './closed-ports';
 import { completeNode } from './complete-node';
 import type { Container, Variables } from './container';
@@ -49,9 +49,6 @@ import { runSubstitute } from './zookeeper/command';
 import { isZooKeeper } from './zookeeper/config';
 
 const USAGE_LINE = 'ottla container [FILE.properties] [--override key=value …] [--write FILE]';
-
-/** Matches `--option=value`. */
-const OPTION_WITH_VALUE = /^(--\w+)=(.*)$/s;
 
 interface ContainerArguments {
   readonly propertiesFile: string | undefined;
@@ -262,9 +259,4 @@ function parseArguments(args: readonly string[]): ContainerArguments {
     else throw new ExitError(USAGE, `ottla: cannot use '${option}'. Usage: ${USAGE_LINE}`);
   }
   return { propertiesFile, overrides: parseSettingPairs(assignments, '--override'), outputFile };
-}
-
-function splitOption(arg: string): string[] {
-  const match = OPTION_WITH_VALUE.exec(arg);
-  return match === null ? [arg] : match.slice(1);
 }

@@ -7,6 +7,9 @@ import type { Logger } from '../../platform/platform';
 import { ExitError, USAGE } from '../shared/output';
 import type { Variables } from './container';
 
+/** bitnami/kafka runs the scripts in this directory before its first start. */
+export const INIT_SCRIPTS_DIR = '/docker-entrypoint-initdb.d';
+
 /** The output of the command in `source` becomes the variable `target`, unless that is set. */
 const COMMAND_VARIABLES = [
   { source: 'BROKER_ID_COMMAND', target: 'KAFKA_BROKER_ID' },
@@ -87,7 +90,7 @@ function replacePlaceholder(variables: NodeJS.ProcessEnv, placeholder: string, t
  */
 export async function runInitScripts(
   variables: Variables,
-  dir = '/docker-entrypoint-initdb.d',
+  dir = INIT_SCRIPTS_DIR,
   markerFile = '/bitnami/kafka/.user_scripts_initialized',
 ): Promise<void> {
   const customScript = variables.CUSTOM_INIT_SCRIPT;

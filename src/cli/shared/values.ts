@@ -62,3 +62,9 @@ export function parseTopicSelections(values: readonly string[]): TopicSelection[
     }));
   });
 }
+
+/** Splits `--option=value` into two words, and leaves any other argument as it is. */
+export function splitOption(arg: string): string[] {
+  const match = /^(--[\w-]+)=(.*)$/s.exec(arg);
+  return match === null ? [arg] : match.slice(1);
+}

@@ -182,3 +182,18 @@ test.each([1, 2])(
     }
   },
 );
+
+test('start and exec stop if only a script knows the listeners', async () => {
+  const script = 'echo listeners=SASL_PLAINTEXT://:9094 > /tmp/a; kafka-server-start.sh /tmp/a';
+  const kafka = { image: 'apache/kafka', command: ['sh', '-c', script] };
+  const file = place.file({ services: { kafka } });
+  for (const args of [
+    ['exec', file, '--', process.execPath, '-p', '1'],
+    ['start', file, '--memory'],
+  ]) {
+    expect(await place.run(...args)).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringMatching(/service kafka: .*use the image for this file/),
+    });
+  }
+});
