@@ -408,11 +408,10 @@ export interface OffloadTask<Input, Output> {
   readonly isSlow?: boolean;
   /** With a `Requester`: whether the task should skip the process for small tasks. */
   isLarge?(input: Input): boolean;
-  /**
-   * The buffers of the input that move to a thread and back without a copy. The caller must own
-   * them, and can reach them afterwards only through the output.
-   */
+  /** The buffers of the input that move to a thread without a copy. The caller must own them. */
   transferList?(input: Input): readonly ArrayBuffer[];
+  /** The buffers of the output that move back without a copy. The thread must not reuse them. */
+  outputTransferList?(output: Output): readonly ArrayBuffer[];
   /**
    * Runs on the event loop if the threads stay busy or cannot start. Returns undefined if that
    * would take too long; the task then still needs a thread.

@@ -45,6 +45,7 @@ export function nodeOffload(clock: Clock, options: NodeOffloadOptions): Offload 
 
 interface Job {
   readonly request: OffloadRequest;
+  readonly transferList: readonly ArrayBuffer[];
   /** Runs while the job waits in the queue. */
   timer?: Timer;
   tryInline(): unknown;
@@ -74,9 +75,13 @@ class NodeOffload implements Offload {
 
   run<Input, Output>(task: OffloadTask<Input, Output>, input: Input): Promise<Output> {
     return new Promise((resolve, reject) => {
-      const request = { task: task.name, input, transferList: task.transferList?.(input) ?? [] };
-      const tryInline = () => task.tryInline?.(input);
-      const job: Job = { request, tryInline, resolve: resolve as Job['resolve'], reject };
+      const job: Job = {
+        request: { task: task.name, input },
+        transferList: task.transferList?.(input) ?? [],
+        tryInline: () => task.tryInline?.(input),
+        resolve: resolve as Job['resolve'],
+        reject,
+      };
       this.#queue.push(job);
       this.#assignJobs();
       if (this.#queue.length === 0) return;
@@ -110,7 +115,7 @@ class NodeOffload implements Offload {
   }
 
   #assign(job: Job, thread: Thread): void {
-    thread.worker.postMessage(job.request, job.request.transferList);
+    thread.worker.postMessage(job.request, job.transferList);
     thread.worker.ref();
     thread.job = job;
     thread.timer?.cancel();

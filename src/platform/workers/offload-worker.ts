@@ -8,11 +8,14 @@ import type { Envelope } from '../process/child-isolation';
 export interface OffloadRequest {
   readonly task: string;
   readonly input: unknown;
-  /** Only for threads; see `OffloadTask`. */
-  readonly transferList?: readonly ArrayBuffer[];
 }
 
 export type OffloadReply = { readonly output: unknown } | { readonly error: unknown };
+
+interface TaskResult {
+  readonly reply: OffloadReply;
+  readonly transferList: readonly ArrayBuffer[];
+}
 
 type Tasks = readonly OffloadTask<never, unknown>[];
 
@@ -44,14 +47,15 @@ const wrap = <Message>(message: Message): Envelope<Message> => ({ ottla: message
 
 /** Runs the tasks that the main thread requests, one after another. */
 export function serveOffload(tasks: Tasks, { rareTasks, cleanUp }: Options = {}): void {
-  const byName = new Map(tasks.map((task) => [task.name, task.work]));
-  function runTask({ task, input }: OffloadRequest): OffloadReply {
+  const byName = new Map(tasks.map((task) => [task.name, task]));
+  function runTask({ task: name, input }: OffloadRequest): TaskResult {
     try {
-      const work = byName.get(task) ?? rareTasks?.(task).find(({ name }) => name === task)?.work;
-      invariant(work !== undefined, `the worker serves the task ${task}`);
-      return { output: work(input as never) };
+      const task = byName.get(name) ?? rareTasks?.(name).find((rare) => rare.name === name);
+      invariant(task !== undefined, `the worker serves the task ${name}`);
+      const output = task.work(input as never);
+      return { reply: { output }, transferList: task.outputTransferList?.(output) ?? [] };
     } catch (error) {
-      return { error };
+      return { reply: { error }, transferList: [] };
     } finally {
       cleanUp?.();
     }
@@ -59,13 +63,14 @@ export function serveOffload(tasks: Tasks, { rareTasks, cleanUp }: Options = {})
   if (parentPort !== null) {
     if (workerData?.isOwnProcess) claimProcess();
     parentPort.on('message', (request: OffloadRequest) => {
-      parentPort?.postMessage(wrap(runTask(request)), request.transferList);
+      const { reply, transferList } = runTask(request);
+      parentPort?.postMessage(wrap(reply), transferList);
     });
     return;
   }
   claimProcess();
   isServingParentProcess = true;
-  process.on('message', (request) => process.send?.(wrap(runTask(request as OffloadRequest))));
+  process.on('message', (request: OffloadRequest) => process.send?.(wrap(runTask(request).reply)));
   const watchdog = new Worker(EXIT_WITH_PARENT, { eval: true, execArgv: [] });
   watchdog.once('message', () => {
     watchdog.unref();

@@ -18,7 +18,7 @@ import { batchSizeAt, CORRUPT, TORN } from './batches';
 import { copyRecords, wrapRecords } from './builder';
 import { asBuffer } from './bytes';
 import { decompressTemporarily } from './compression/compression';
-import { freeBuffer } from './compression/garbage';
+import { freeBuffer, trackGarbage } from './compression/garbage';
 import {
   CodecUnavailableError,
   CorruptRecordError,
@@ -172,14 +172,24 @@ export interface ValidateAppendInput {
 export const validateAppendTask = {
   name: 'validate-append',
   transferList: ({ records }: ValidateAppendInput) => [records.buffer],
+  outputTransferList(result: ValidationOutcome): ArrayBuffer[] {
+    if (result.outcome !== 'accepted') return [];
+    const { buffer, length } = result.batch;
+    // A small batch may be part of Node's pool, which must stay on its thread.
+    return length < Buffer.poolSize ? [] : [buffer as ArrayBuffer];
+  },
   // Ordinary batches use the threads only for speed, so they must not depend on them.
   tryInline({ records, settings, nowMs }: ValidateAppendInput): ValidationOutcome | undefined {
     if (batch.magic(records, 0) < 2 || !isSmallBatch(records)) return undefined;
     const result = validate(asBuffer(records), settings, nowMs, true);
     return result.outcome === 'offload' ? undefined : result;
   },
-  work: ({ records, settings, nowMs }: ValidateAppendInput): ValidationOutcome =>
-    validate(asBuffer(records), settings, nowMs, false) as ValidationOutcome,
+  work({ records, settings, nowMs }: ValidateAppendInput): ValidationOutcome {
+    const result = validate(asBuffer(records), settings, nowMs, false) as ValidationOutcome;
+    const isReturned = result.outcome === 'accepted' && result.batch.buffer === records.buffer;
+    if (!isReturned) freeBuffer(records);
+    return result;
+  },
 } as const;
 
 /**
@@ -220,8 +230,7 @@ function validate(
   if ('outcome' in walk) return walk;
   const target = targetCompression(whole, settings);
   if (target === batch.compression(whole, 0) && walk.hasConsecutiveOffsets) {
-    // The other codecs reuse their memory.
-    if (target === 'gzip') freeBuffer(payload.bytes);
+    freeDecompressed(whole, payload);
     return acceptInPlace(whole, walk, settings, nowMs);
   }
   const isLong =
@@ -233,7 +242,14 @@ function validate(
     return rebuild(whole, payload, walk, target, settings, nowMs);
   } catch (error) {
     return rejectCompressed(error);
+  } finally {
+    freeDecompressed(whole, payload);
   }
+}
+
+/** Only gzip allocates its output. The other codecs reuse their memory. */
+function freeDecompressed(whole: Buffer, payload: RecordsBytes): void {
+  if (batch.compression(whole, 0) === 'gzip') freeBuffer(payload.bytes);
 }
 
 /** Converts the messages of an old producer to a batch, and validates that. */
@@ -465,6 +481,8 @@ function rebuild(
     recordCount: batch.recordCount(whole, 0),
   };
   const built = wrapRecords(encoded.records, header, target, settings.compressionLevel);
+  // Compression leaves its output behind, and a batch that is too large is dropped.
+  trackGarbage(2 * built.length);
   if (built.length > settings.maxMessageBytes) return rejectTooLarge(built.length, settings);
   if (built.length > settings.segmentBytes) return rejectTooLargeForSegment(built, settings);
   return accept(built, true, walk, settings, nowMs);

@@ -21,7 +21,12 @@ const ENTRY = `
       for (const message of [{ 'watch:import': [] }, { error: 1 }, null]) parentPort.postMessage(message);
       return 'result';
     } },
-    { name: 'reverse', work: (bytes) => bytes.reverse() },
+    {
+      name: 'reverse',
+      outputTransferList: ({ buffer }) => [buffer],
+      work: (bytes) => (globalThis.reversed = bytes.slice().reverse()),
+    },
+    { name: 'keptBytes', work: () => globalThis.reversed.length },
     { name: 'thread', work: () => threadId },
   ]);
 `;
@@ -102,7 +107,8 @@ test('concurrent tasks share exactly two threads', async () => {
   expect(new Set(threads).size).toBe(2);
 });
 
-test('the buffers in the transfer list move to the thread and back', async () => {
+test('the buffers in the transfer lists move to the thread and back', async () => {
+  await worker.close();
   const reverse: OffloadTask<Uint8Array<ArrayBuffer>, Uint8Array> = {
     name: 'reverse',
     transferList: ({ buffer }) => [buffer],
@@ -111,6 +117,7 @@ test('the buffers in the transfer list move to the thread and back', async () =>
   const input = Uint8Array.of(1, 2, 3);
   expect([...(await worker.run(reverse, input))]).toEqual([3, 2, 1]);
   expect(input).toHaveLength(0);
+  expect(await worker.run(task('keptBytes'), null)).toBe(0);
 });
 
 /** The event loop can add at most two numbers. */
