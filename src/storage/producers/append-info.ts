@@ -311,7 +311,8 @@ function isMarkerEpochValid(
   return state.currentTxnFirstOffset < 0 || epoch === MAX_EPOCH;
 }
 
-function findDuplicate(
+/** The earlier batch that this one repeats. It reads only the header, which may be invalid. */
+export function findDuplicate(
   state: ProducerStateEntry | undefined,
   bytes: Buffer,
   at: number,

@@ -1,9 +1,9 @@
 /** Decides which records a broker in memory accepts (docs/decisions/memory-limit.md). */
 import { SCHEMAS_TOPIC } from '../../../base/ids';
 import type { MemoryAccount } from '../../../platform/disk/memory-account';
-import { hasProducerId } from '../../../protocol/records/batch';
+import { hasProducerId, magic, producerId } from '../../../protocol/records/batch';
 import type { Partition } from '../../../replication/partition/partition';
-import { ProducerAppendInfo } from '../../../storage/producers/append-info';
+import { findDuplicate } from '../../../storage/producers/append-info';
 import type { RequestContext } from '../../context';
 import type { Services } from '../../services';
 
@@ -42,7 +42,10 @@ export class MemoryCheck {
     this.#hasRoom = account.hasRoomFor(bytes);
   }
 
-  /** `batch` is validated. Without its compression, it can be far larger than in the request. */
+  /**
+   * `batch` has passed `checkFraming`. Always ask after the validation, which can make it far
+   * larger than in the request.
+   */
   accepts(partition: Partition, batch: Buffer, { clientId }: RequestContext): boolean {
     const mayWrite =
       this.#hasRoom ||
@@ -51,11 +54,16 @@ export class MemoryCheck {
     const bytes = batch.length * (partition.registration?.replicas.length ?? 1);
     return (mayWrite && this.account.hasReserveFor(bytes)) || isAlreadyAppended(partition, batch);
   }
+
+  /** Counts the copy of a batch as used memory until `appending` has settled. */
+  countUntil<Result>(appending: Promise<Result>, bytes: number): Promise<Result> {
+    this.account.add(bytes);
+    return appending.finally(() => this.account.add(-bytes));
+  }
 }
 
 /** A producer that has missed the first response must learn that its batch is in the log. */
 function isAlreadyAppended({ log }: Partition, batch: Buffer): boolean {
-  if (log === undefined || !hasProducerId(batch, 0)) return false;
-  const result = new ProducerAppendInfo(log.producers, 'client').add(batch, 0, log.endOffset);
-  return result?.outcome === 'duplicate';
+  if (log === undefined || magic(batch, 0) < 2 || !hasProducerId(batch, 0)) return false;
+  return findDuplicate(log.producers.get(producerId(batch, 0)), batch, 0) !== undefined;
 }

@@ -254,16 +254,22 @@ function append(
       return appendValidated(partition, outcome, verification, rules, context, services);
     }
   }
+  // Any number of copies can wait for a thread, so they count against the memory limit.
+  const { memoryCheck } = rules;
+  if (memoryCheck?.accepts(partition, records, context) === false) {
+    return failedAtMemoryLimit(partition, memoryCheck, context, services);
+  }
   rules.offloaded ??= { tasks: new SerialQueue(), partitions: new Set() };
   rules.offloaded.partitions.add(partition);
   const input = { records: new Uint8Array(records), settings, nowMs };
-  return rules.offloaded.tasks.run(async () => {
+  const appending = rules.offloaded.tasks.run(async () => {
     const outcome = await services.offload.run(validateAppendTask, input);
     const received = receiveOffloaded(outcome, services.clock.wallMs());
     const result = appendValidated(partition, received, verification, rules, context, services);
     if (received.outcome === 'accepted') freeBuffer(received.batch);
     return result;
   });
+  return memoryCheck?.countUntil(appending, records.length) ?? appending;
 }
 
 /** After `advanceTime`, the timestamps of clients are behind by that much, but not too old. */
@@ -299,15 +305,7 @@ function appendValidated(
     return invalid(partition, validated, rules);
   }
   if (rules.memoryCheck?.accepts(partition, validated.batch, context) === false) {
-    const { account } = rules.memoryCheck;
-    account.reportRejection();
-    countRejection(topic, Errors.POLICY_VIOLATION, services);
-    services.observer?.onInvalidBatch(
-      context.session,
-      Errors.POLICY_VIOLATION,
-      account.limitMessage,
-    );
-    return failed(topic, index, Errors.POLICY_VIOLATION, account.limitMessage);
+    return failedAtMemoryLimit(partition, rules.memoryCheck, context, services);
   }
   const outcome =
     services.interceptor?.append(partition, validated.batch, rules.isAllAcks) ??
@@ -388,6 +386,18 @@ const failed = (
     baseOffset: -1,
     recordErrors: NO_RECORD_ERRORS,
   });
+
+function failedAtMemoryLimit(
+  { topic, index }: Partition,
+  { account }: MemoryCheck,
+  { session }: RequestContext,
+  services: Services,
+): AppendResult {
+  account.reportRejection();
+  countRejection(topic, Errors.POLICY_VIOLATION, services);
+  services.observer?.onInvalidBatch(session, Errors.POLICY_VIOLATION, account.limitMessage);
+  return failed(topic, index, Errors.POLICY_VIOLATION, account.limitMessage);
+}
 
 /** Includes the current leader if the producer sent its records to another broker (KIP-951). */
 function failedWithLeader(
