@@ -3,8 +3,12 @@ import { runInThisContext } from 'node:vm';
 import { processMemoryBytes } from '../process/memory-limit';
 
 const MIB = 1024 * 1024;
-/** The other half is for requests, the heap and the program that embeds the broker. */
+/** What Node.js, two worker threads and their codecs take with batches of a few megabytes. */
+const OVERHEAD_BYTES = 128 * MIB;
+/** The other half of the rest is for requests, the heap and the program that embeds the broker. */
 const LIMIT_SHARE = 1 / 2;
+/** A container that is too small for large batches must still be useful for ordinary ones. */
+const MIN_LIMIT_SHARE = 1 / 4;
 /** See `hasReserveFor`. */
 const RESERVE_SHARE = 1 / 8;
 /** Measuring visits every file, so it waits until this share of the limit was added or freed. */
@@ -25,6 +29,9 @@ interface Totals {
 const sharedTotals = (): Totals =>
   runInThisContext(`globalThis[Symbol.for('ottla.memory')] ??= { usedBytes: 0 }`);
 
+const limitOf = (memoryBytes: number): number =>
+  Math.floor(Math.max(LIMIT_SHARE * (memoryBytes - OVERHEAD_BYTES), MIN_LIMIT_SHARE * memoryBytes));
+
 export interface MemoryAccountOptions {
   /** Tells the user that records are rejected. */
   readonly warn: (message: string) => void;
@@ -37,7 +44,7 @@ export interface MemoryAccountOptions {
  * fails a write: code that accepts new records asks `hasRoomFor` first.
  */
 export class MemoryAccount {
-  readonly limitBytes = Math.floor(LIMIT_SHARE * processMemoryBytes());
+  readonly limitBytes = limitOf(processMemoryBytes());
   readonly maxSegmentBytes = Math.floor(SEGMENT_SHARE * this.limitBytes);
   readonly maxOffsetMapBytes = Math.floor(OFFSET_MAP_SHARE * this.limitBytes);
   readonly #totals = sharedTotals();

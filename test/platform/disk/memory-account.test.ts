@@ -17,14 +17,22 @@ afterEach(() => {
   jest.restoreAllMocks();
 });
 
-test("the limit is half of the container's limit", () => {
-  expect(openAccount(512 * MIB).limitBytes).toBe(256 * MIB);
+test.each([
+  [256, 64],
+  [512, 192],
+  [2048, 960],
+])('in a container of %i MiB, the limit is half of what remains after 128 MiB', (mib, limitMib) => {
+  expect(openAccount(mib * MIB).limitBytes).toBe(limitMib * MIB);
+});
+
+test.each([96, 128, 192])('in a container of only %i MiB, the limit is a quarter', (mib) => {
+  expect(openAccount(mib * MIB).limitBytes).toBe((mib / 4) * MIB);
 });
 
 test.each([undefined, 0, -1, Number.NaN, 2 ** 63 - 4096, 2 ** 64])(
-  'if the container reports %s, the limit is half of the total memory',
+  'if the container reports %s, the limit follows from the total memory',
   (containerBytes) => {
-    expect(openAccount(containerBytes).limitBytes).toBe(Math.floor(totalmem() / 2));
+    expect(openAccount(containerBytes).limitBytes).toBe(Math.floor(totalmem() / 2 - 64 * MIB));
   },
 );
 
@@ -35,12 +43,12 @@ test('copies of the module share the limit, and a closed account no longer count
     512 * MIB,
     require('../../../src/platform/disk/memory-account').MemoryAccount,
   );
-  first.add(200 * MIB);
+  first.add(150 * MIB);
   expect(second.hasRoomFor(100 * MIB)).toBe(false);
   first.close();
   first.close();
-  first.add(-200 * MIB);
-  expect([second.hasRoomFor(100 * MIB), second.hasRoomFor(257 * MIB)]).toEqual([true, false]);
+  first.add(-150 * MIB);
+  expect([second.hasRoomFor(100 * MIB), second.hasRoomFor(193 * MIB)]).toEqual([true, false]);
 });
 
 test('a disk counts what it allocates, until the last name and handle of a file are gone', async () => {

@@ -1,4 +1,4 @@
-/** Brokers in a container of 32 MiB, which may keep 16 MiB of records in memory. */
+/** Brokers in a container of 64 MiB, which may keep 16 MiB of records in memory. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../../../compat-tests/support/process';
@@ -29,7 +29,7 @@ let warnings: string[];
 
 beforeEach(() => {
   warnings = [];
-  jest.spyOn(process, 'constrainedMemory').mockReturnValue(2 * LIMIT_MIB * MIB);
+  jest.spyOn(process, 'constrainedMemory').mockReturnValue(4 * LIMIT_MIB * MIB);
   jest.spyOn(process.stderr, 'write').mockImplementation((line) => warnings.push(`${line}`) > 0);
 });
 afterEach(() => jest.restoreAllMocks());
@@ -286,7 +286,7 @@ test('a request is rejected as a whole if it fits only without its duplicates', 
 
 test('ottla exec prints and logs the line even if the command succeeds', async () => {
   const logFile = join(withDir().dataDir as string, 'broker.log');
-  const container = `data:text/javascript,process.constrainedMemory = () => ${2 * LIMIT_MIB * MIB}`;
+  const container = `data:text/javascript,process.constrainedMemory = () => ${4 * LIMIT_MIB * MIB}`;
   const script = `const { Kafka } = require(${JSON.stringify(require.resolve('kafkajs'))});
     const producer = new Kafka({ brokers: [process.env.KAFKA_BROKERS], logLevel: 0 }).producer();
     const value = Buffer.alloc(${value.length});
