@@ -19,6 +19,7 @@ import { suite as cluster } from './broker/cluster/suite';
 import { suite as compaction } from './broker/compaction/suite';
 import { suite as disks } from './broker/disks/suite';
 import { suites as groups } from './broker/groups/suite';
+import { suite as memory } from './broker/memory/suite';
 import { suites as security } from './broker/security/suite';
 import { suites as share } from './broker/share/suite';
 import { suite as java } from './clients/java/suite';
@@ -96,6 +97,7 @@ const SUITES: readonly AnySuite[] = [
   librdkafka,
   librdkafkaGroups,
   ...librdkafkaShare,
+  memory,
   mixed,
   ...moving,
   ...nodeVersions,

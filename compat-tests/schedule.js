@@ -65,6 +65,7 @@ const ROWS = [
   ['security', 'ci', 'computes', 14, 4],
   ['mixed-security', 'all', 'computes', 32, 18],
   ['compaction', 'all', 'computes', 63, 35],
+  ['memory', 'all', 'computes', 30, 15],
   ['release', 'all', 'computes', 1340, 474],
   ['kafka-log-dirs', 'all', 'computes', 38, 21],
   ['kafka-log-dirs-and-back', 'all', 'computes', 67, 37],

@@ -80,6 +80,7 @@ module.exports = {
   'compat-tests/broker/compaction/': 'compaction',
   'compat-tests/broker/disks/': 'disks',
   'compat-tests/broker/groups/': 'groups groups-kafka',
+  'compat-tests/broker/memory/': 'memory',
   'compat-tests/broker/security/': 'security mixed-security',
   'compat-tests/broker/share/': 'share share-more share-kafka',
   'compat-tests/clients/java/': 'java',
