@@ -12,7 +12,7 @@ export function compressGzip(bytes: Uint8Array, level = constants.Z_DEFAULT_COMP
   return gzipSync(bytes, { level });
 }
 
-/** Decompresses all gzip members. As in Java, other bytes at the end are ignored. */
+/** Decompresses all gzip members. Other bytes at the end are ignored if the first is zero. */
 export function decompressGzip(bytes: Uint8Array, limitBytes: number): Buffer {
   try {
     const chunkSize = Math.max(Math.min(claimedSize(bytes), limitBytes) + 1, MIN_CHUNK);

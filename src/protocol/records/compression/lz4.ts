@@ -1,7 +1,8 @@
 /**
  * LZ4 frames (https://github.com/lz4/lz4/blob/dev/doc/lz4_Frame_format.md), as Kafka uses them with
- * magic 2: independent blocks, verified header and block checksums, ignored content checksum, and
- * ignored bytes after the end. The library has other rules for frames, so it decodes only blocks.
+ * magic 2: independent blocks, verified header and block checksums, a content checksum that is not
+ * verified, and ignored bytes after the end. The library has other rules for frames, so it decodes
+ * only blocks.
  */
 import { asBuffer } from '../bytes';
 import { CorruptRecordError, checkBlockCount } from '../corrupt-record-error';
@@ -14,6 +15,7 @@ const VERSION = 0x40;
 const INDEPENDENT_FLAG = 0x20;
 const BLOCK_CHECKSUM_FLAG = 0x10;
 const CONTENT_SIZE_FLAG = 0x08;
+const CONTENT_CHECKSUM_FLAG = 0x04;
 const RESERVED_FLAGS = 0x03;
 /** The highest bit of a block's length field says that the block is stored uncompressed. */
 const LENGTH_MASK = 0x7fffffff;
@@ -58,6 +60,7 @@ export function decompressLz4(bytes: Uint8Array, limitBytes: number): Buffer {
 interface FrameHeader {
   readonly end: number;
   readonly hasBlockChecksums: boolean;
+  readonly hasContentChecksum: boolean;
   readonly maxBlockBytes: number;
 }
 
@@ -84,6 +87,7 @@ function readHeader(bytes: Uint8Array): FrameHeader {
   return {
     end: checksumAt + 1,
     hasBlockChecksums: (flags & BLOCK_CHECKSUM_FLAG) !== 0,
+    hasContentChecksum: (flags & CONTENT_CHECKSUM_FLAG) !== 0,
     maxBlockBytes: 1 << (2 * kind + 8),
   };
 }
@@ -98,18 +102,24 @@ function readBlocks(bytes: Uint8Array, limitBytes: number): Block[] {
     if (at + 4 > frame.length) throw new CorruptRecordError('incomplete lz4 frame');
     const field = frame.readUInt32LE(at);
     const length = field & LENGTH_MASK;
-    if (length === 0) return blocks;
+    if (length === 0) break;
     const start = at + 4;
     const end = start + length;
     if (length > header.maxBlockBytes || end > frame.length) {
       throw new CorruptRecordError('an lz4 block is incomplete or too large');
     }
     const isStored = field !== length;
+    // A single token has neither literals nor a match. Kafka's decoder fails at such a block.
+    if (length === 1 && !isStored) throw new CorruptRecordError('an lz4 block has no content');
     const maxSize = Math.min(MAX_RATIO * length, header.maxBlockBytes);
     blocks.push({ bytes: frame.subarray(start, end), maxSize, isStored });
     checkBlockCount(blocks.length, limitBytes);
     at = header.hasBlockChecksums ? checkedEnd(frame, start, end) : end;
   }
+  if (header.hasContentChecksum && at + 8 > frame.length) {
+    throw new CorruptRecordError('an lz4 frame lacks its content checksum');
+  }
+  return blocks;
 }
 
 function checkedEnd(frame: Buffer, start: number, end: number): number {

@@ -65,13 +65,14 @@ function readDecompressedSize(block: Uint8Array): number {
 /** The raw blocks of a framed stream, or the whole input as a single raw block. */
 function readBlocks(bytes: Buffer, limitBytes: number): Buffer[] {
   if (bytes.length === 0) throw new CorruptRecordError('no compressed data');
-  if (bytes.length < HEADER_BYTES || bytes.compare(MAGIC, 0, 8, 0, 8) !== 0) return [bytes];
+  if (!startsWithHeader(bytes)) return [bytes];
   const blocks: Buffer[] = [];
   let at = HEADER_BYTES;
   // One to three bytes at the end are too short for a length. snappy-java ignores them too.
   while (at + 4 <= bytes.length) {
     const length = bytes.readInt32BE(at);
     if (length === MAGIC_AS_LENGTH) {
+      checkFurtherHeader(bytes.subarray(at, at + HEADER_BYTES));
       at += HEADER_BYTES;
       continue;
     }
@@ -82,3 +83,13 @@ function readBlocks(bytes: Buffer, limitBytes: number): Buffer[] {
   }
   return blocks;
 }
+
+/** snappy-java does not check the version of the first stream, but fails or stops at these. */
+function checkFurtherHeader(header: Buffer): void {
+  if (!startsWithHeader(header) || header.readInt32BE(MAGIC.length) < VERSION) {
+    throw new CorruptRecordError('invalid header of a concatenated snappy stream');
+  }
+}
+
+const startsWithHeader = (bytes: Buffer): boolean =>
+  bytes.length >= HEADER_BYTES && MAGIC.compare(bytes, 0, MAGIC.length) === 0;

@@ -13,9 +13,15 @@ import {
 import { compressBlock, decompressBlocks, ZSTD_FRAMES } from './wasm-codecs';
 
 interface ZstdFrame {
+  readonly start: number;
   readonly end: number;
+  /** The field with the content size, which is empty if the frame does not declare it. */
+  readonly sizeAt: number;
+  readonly sizeBytes: number;
   /** The position of the window descriptor. A frame with a single segment has none. */
   readonly windowAt: number | undefined;
+  /** The declared size is larger than the window. */
+  readonly exceedsWindow: boolean;
   /** The minimum and maximum decompressed size, if the frame is valid. */
   readonly atLeast: number;
   readonly atMost: number;
@@ -34,6 +40,8 @@ const MAX_BLOCK_BYTES = 128 * 1024;
 const MAX_WINDOW = (27 - 10) << 3;
 /** Levels up to 19 use at most this window, so their frames are never copied to reduce it. */
 const USUAL_WINDOW_BYTES = 8 * 1024 * 1024;
+/** These bits of a frame's descriptor give the width of its content size. */
+const SIZE_FLAG_MASK = 0xc0;
 const DICTIONARY_ID_BYTES = [0, 1, 2, 4] as const;
 const RAW = 0;
 const RUN = 1;
@@ -59,7 +67,21 @@ export function decompressZstd(bytes: Uint8Array, limitBytes: number): Buffer {
     maxSize: outputBytes + 1,
     isCapped: atMost > limitBytes,
   };
-  return decompressBlocks(ZSTD_FRAMES, [block], limitBytes);
+  const content = decompressBlocks(ZSTD_FRAMES, [block], limitBytes);
+  if (!frames.some((frame) => frame.exceedsWindow)) return content;
+  // If the decoder knows the size, it verifies that, but lets a match reach beyond the window.
+  // Kafka and consumers keep only the window. Without the size, this decoder does so too.
+  const unsized = Buffer.concat(frames.flatMap((frame) => withoutSize(block.bytes, frame)));
+  return decompressBlocks(ZSTD_FRAMES, [{ ...block, bytes: unsized }], limitBytes);
+}
+
+/** Returns the parts of the frame. It loses its content size if that exceeds the window. */
+function withoutSize(bytes: Uint8Array, frame: ZstdFrame): Uint8Array[] {
+  const { start, end, sizeAt, sizeBytes } = frame;
+  if (!frame.exceedsWindow) return [bytes.subarray(start, end)];
+  const header = Buffer.from(bytes.subarray(start, sizeAt));
+  header[4] = header.readUInt8(4) & ~SIZE_FLAG_MASK;
+  return [header, bytes.subarray(sizeAt + sizeBytes, end)];
 }
 
 /**
@@ -133,7 +155,15 @@ function readFrame(bytes: Buffer, start: number): ZstdFrame {
   const end = hasChecksum ? at + 4 : at;
   if (end > bytes.length) throw new CorruptRecordError('incomplete zstd frame');
   const claimedSize = readSize(bytes, sizeAt, sizeBytes);
-  return { end, windowAt, atLeast: Math.max(atLeast, claimedSize), atMost };
+  const exceedsWindow = windowAt !== undefined && claimedSize > readWindow(bytes, windowAt);
+  atLeast = Math.max(atLeast, claimedSize);
+  return { start, end, sizeAt, sizeBytes, windowAt, exceedsWindow, atLeast, atMost };
+}
+
+/** The descriptor has an exponent, and three bits for the eighths to add. */
+function readWindow(bytes: Buffer, at: number): number {
+  const descriptor = readByte(bytes, at);
+  return 2 ** (10 + (descriptor >> 3)) * (1 + (descriptor & 7) / 8);
 }
 
 /** Returns 0 if the frame does not declare its size. */

@@ -183,6 +183,30 @@ describe('snappy', () => {
     expect(decompressSnappy(streams, LIMIT).toString()).toBe('one two');
   });
 
+  test('can contain an empty stream, and a stream of a later version', () => {
+    const later = compressSnappy(Buffer.from('two')).fill(2, 11, 12);
+    const streams = [compressSnappy(Buffer.from('one ')), compressSnappy(Buffer.alloc(0)), later];
+    expect(decompressSnappy(Buffer.concat(streams), LIMIT).toString()).toBe('one two');
+  });
+
+  describe('is rejected if the header of a further stream', () => {
+    const stream = compressSnappy(Buffer.from('one'));
+    const followedBy = (bytes: Buffer) => outcome(snappy, Buffer.concat([stream, bytes]));
+
+    test.each([4, 8, 15])('ends after %i bytes', (length) => {
+      expect(followedBy(stream.subarray(0, length))).toBeInstanceOf(CorruptRecordError);
+    });
+
+    test.each([
+      ['a wrong magic', 7, 1],
+      ['the version 0', 11, 0],
+      ['a negative version', 8, 0x80],
+    ])('has %s', (_, at, byte) => {
+      const damaged = Buffer.from(stream).fill(byte, at, at + 1);
+      expect(followedBy(damaged)).toBeInstanceOf(CorruptRecordError);
+    });
+  });
+
   test('with an impossible size is rejected', () => {
     const claim = Buffer.from([0xff, 0xff, 0xff, 0x7f, 0x00, 0x41]);
     expect(() => snappy.decompress(claim, 1e9)).toThrow(CorruptRecordError);
@@ -245,6 +269,24 @@ describe('lz4', () => {
   test('can have a content size and a content checksum, which are not verified', () => {
     const whole = reframed(0x6c, { size: Buffer.alloc(8, 9), contentSum: Buffer.alloc(4, 9) });
     expect(lz4.decompress(whole, LIMIT).equals(content)).toBe(true);
+  });
+
+  test.each([0, 3])('with only %i bytes of its content checksum is rejected', (length) => {
+    const incomplete = reframed(0x64, { contentSum: Buffer.alloc(length) });
+    expect(() => lz4.decompress(incomplete, LIMIT)).toThrow(CorruptRecordError);
+  });
+
+  test.each([
+    ['first', 0x00, 7],
+    ['last', 0x00, frame.length - 4],
+    ['last', 0x05, frame.length - 4],
+  ])('whose %s block has only the token %i, and so no content, is rejected', (_, token, at) => {
+    const parts = [frame.subarray(0, at), Buffer.of(1, 0, 0, 0, token), frame.subarray(at)];
+    expect(() => lz4.decompress(Buffer.concat(parts), LIMIT)).toThrow(CorruptRecordError);
+  });
+
+  test('can have a stored block of one byte', () => {
+    expect(lz4.decompress(lz4.compress(Buffer.of(0)), LIMIT)).toEqual(Buffer.of(0));
   });
 
   test('with a wrong block checksum is rejected', () => {
@@ -335,6 +377,44 @@ describe('zstd', () => {
     expect(() => zstd.decompress(frame, LIMIT)).toThrow(CorruptRecordError);
     frame[5] = 3;
     expect([...zstd.decompress(frame, LIMIT)]).toEqual([1, 2, 3]);
+  });
+
+  describe('that declares its size', () => {
+    const [RAW, RUN, COMPRESSED] = [0, 1, 2];
+    const block = (kind: number, size: number, bytes: Buffer, isLast = false) => {
+      const header = Buffer.alloc(3);
+      header.writeUIntLE((size << 3) | (kind << 1) | Number(isLast), 0, 3);
+      return Buffer.concat([header, bytes]);
+    };
+    const run = (size: number) => block(RUN, size, Buffer.from('A'));
+    /** Builds a block with one match of three bytes, 8,189 bytes back. */
+    const distantMatch = block(COMPRESSED, 8, Buffer.from('000154000d000020', 'hex'));
+    /** Builds a block with one match of 1,027 bytes, one byte back. */
+    const longMatch = block(COMPRESSED, 8, Buffer.from('00015400022e0010', 'hex'));
+
+    function sizedFrame(windowKib: number, size: number, ...blocks: Buffer[]): Buffer {
+      const header = Buffer.from('28b52ffd800000000000', 'hex');
+      header[5] = Math.log2(windowKib) << 3;
+      header.writeUInt32LE(size, 6);
+      return Buffer.concat([header, ...blocks, block(RAW, 0, Buffer.alloc(0), true)]);
+    }
+
+    test.each([
+      ['a raw block', 1025, [block(RAW, 1025, Buffer.alloc(1025))]],
+      ['a run', 1025, [run(1025)]],
+      ['the content of a compressed block', 1028, [run(1), longMatch]],
+      ['the distance of a match', 9003, [...Array(9).fill(run(1000)), distantMatch]],
+    ])('is rejected if %s exceeds the window', (_, size, blocks) => {
+      expect(zstd.decompress(sizedFrame(8, size, ...blocks), LIMIT)).toHaveLength(size);
+      expect(outcome(zstd, sizedFrame(1, size, ...blocks))).toBeInstanceOf(CorruptRecordError);
+    });
+
+    test('is rejected if the size is wrong, also beside a frame without a size', () => {
+      for (const size of [9, 11, 5000, 500_000]) {
+        const frames = Buffer.concat([runs(1), sizedFrame(8, size, run(10))]);
+        expect(outcome(zstd, frames)).toBeInstanceOf(CorruptRecordError);
+      }
+    });
   });
 
   test('with many small blocks can use the whole limit', () => {
