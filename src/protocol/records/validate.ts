@@ -233,11 +233,15 @@ function validate(
     freeDecompressed(whole, payload);
     return acceptInPlace(whole, walk, settings, nowMs);
   }
+  if (target === batch.compression(whole, 0) && target !== 'none') {
+    // Kafka tries to rebuild such a batch too, but fails because it has skipped keys and values.
+    return reject(Errors.UNKNOWN_SERVER_ERROR, 'The offset deltas are not consecutive.');
+  }
   const isLong =
     payload.end - payload.start > INLINE_REBUILT_BYTES ||
     (settings.compressionLevel ?? 0) > INLINE_COMPRESSION_LEVEL;
   if (isInline && isLong) return { outcome: 'offload' };
-  // `payload` stays valid: if the target has the same codec, the records are first reencoded.
+  // `payload` stays valid, because the target has another codec.
   try {
     return rebuild(whole, payload, walk, target, settings, nowMs);
   } catch (error) {

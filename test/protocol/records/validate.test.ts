@@ -145,23 +145,32 @@ describe('a batch as clients send it', () => {
     expect(batch.hasValidCrc(stored, 0)).toBe(true);
   });
 
-  test('gets consecutive offsets if the client sent wrong ones', () => {
-    // All deltas 0, as some clients send them.
-    const inOrder = buildBatch(RECORDS.map((record) => ({ ...record, timestamp: 7 })));
-    for (const compression of batch.COMPRESSION_TYPES) {
-      const disordered = rewrite(
-        buildBatch(
-          RECORDS.map((record) => ({ ...record, timestamp: 7 })),
-          { compression },
-        ),
-        (payload) => zeroOffsetDeltas(payload),
-      );
-      expect(contents(disordered).map((record) => record.offset)).toEqual([0, 0, 0]);
-      const outcome = accepted(disordered);
+  describe('with wrong offsets', () => {
+    const records = RECORDS.map((record) => ({ ...record, timestamp: 7 }));
+    const disordered = (compression: batch.CompressionType) =>
+      rewrite(buildBatch(records, { compression }), zeroOffsetDeltas);
+
+    test.each([
+      ['none', 'producer'],
+      ['none', 'gzip'],
+      ['gzip', 'uncompressed'],
+      ['snappy', 'lz4'],
+    ] as const)('gets consecutive ones with %s in a topic with %s', (source, compressionType) => {
+      expect(contents(disordered(source)).map((record) => record.offset)).toEqual([0, 0, 0]);
+      const outcome = accepted(disordered(source), { compressionType });
       expect(outcome.isRebuilt).toBe(true);
-      expect(batch.compression(outcome.batch, 0)).toBe(compression);
-      expect(contents(outcome.batch)).toEqual(contents(inOrder));
-    }
+      expect(contents(outcome.batch)).toEqual(contents(buildBatch(records)));
+    });
+
+    test.each(['gzip', 'snappy', 'lz4', 'zstd'] as const)(
+      'is rejected if the topic keeps its compression %s, as in Kafka 4.4',
+      (compression) => {
+        for (const compressionType of ['producer', compression] as const) {
+          const errorCode = codeOf(disordered(compression), { compressionType });
+          expect(errorCode).toBe(Errors.UNKNOWN_SERVER_ERROR);
+        }
+      },
+    );
   });
 
   test('may be followed by an incomplete batch, which is dropped', () => {
@@ -410,7 +419,9 @@ describe('malformed records', () => {
             timestampAfterMaxMs: LONG_MAX,
           });
           if (outcome.outcome === 'rejected') {
-            expect(outcome.errorCode).toBe(Errors.INVALID_RECORD);
+            const hasWrongOffsets = outcome.message.includes('offset deltas');
+            const errorCode = hasWrongOffsets ? Errors.UNKNOWN_SERVER_ERROR : Errors.INVALID_RECORD;
+            expect(outcome.errorCode).toBe(errorCode);
             return;
           }
           expect(batch.hasValidCrc(outcome.batch, 0)).toBe(true);

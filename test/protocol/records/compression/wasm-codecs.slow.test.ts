@@ -193,7 +193,8 @@ describe.each(batch.COMPRESSION_TYPES)('a produced batch with compression %s', (
     };
     const print = (bytes: Buffer) =>
       contents(bytes).map(({ offset, key, value }) => `${offset} ${key} ${value}`);
-    for (const produced of [consecutive, withGaps]) {
+    // Wrong offsets are an error if the batch keeps its compression.
+    for (const produced of target === compression ? [consecutive] : [consecutive, withGaps]) {
       const result = validateAppend(Buffer.from(produced), settings, nowMs);
       if (result.outcome !== 'accepted') throw new Error(`the outcome is ${result.outcome}`);
       expect(batch.compression(result.batch, 0)).toBe(target);
