@@ -11,6 +11,7 @@ import { ApiError, type ErrorCode, Errors, MalformedFrameError } from '../../pro
 import {
   CodecUnavailableError,
   CorruptRecordError,
+  isCodecOutOfDescriptors,
 } from '../../protocol/records/corrupt-record-error';
 import type { Partition } from '../../replication/partition/partition';
 import { Change } from '../../replication/purgatory';
@@ -251,8 +252,9 @@ export class CoordinatorRuntime<
       error instanceof CodecUnavailableError ||
       error instanceof MalformedFrameError;
     const log = `${partition.topic}-${partition.index}`;
+    const canPass = isTooManyOpenFiles(error) || isCodecOutOfDescriptors(error);
     if (!isUnreadable) failed(error);
-    else if (isTooManyOpenFiles(error)) this.#retryLater(partition, error);
+    else if (canPass) this.#retryLater(partition, error);
     else logger.error('coordinator cannot load its log', { log, error });
   }
 

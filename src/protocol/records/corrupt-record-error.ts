@@ -1,4 +1,5 @@
 /** The errors for records that cannot be read. */
+import { asError, errorMessage, isOutOfDescriptors, systemErrorCode } from '../../base/system-error';
 
 /** The bytes are not valid records. */
 export class CorruptRecordError extends Error {
@@ -23,10 +24,25 @@ export class RecordTooLargeError extends CorruptRecordError {
   }
 }
 
-/** This machine cannot run the codec of the records, which may well be valid. */
+/** The codec of the records, which may well be valid, cannot be loaded at the moment. */
 export class CodecUnavailableError extends Error {
   override readonly name = 'CodecUnavailableError';
+
+  /** `fix` says what the user can change. */
+  constructor(
+    codec: string,
+    cause: unknown,
+    readonly fix: string,
+  ) {
+    // An error loses its code between threads, but a plain object keeps it.
+    const options = { cause: { code: systemErrorCode(cause) } };
+    super(`${codec} is not available: ${errorMessage(cause)}`, options);
+  }
 }
+
+/** Whether too many files were open to load a codec. The error may be from another thread. */
+export const isCodecOutOfDescriptors = (error: unknown): boolean =>
+  isOutOfDescriptors(asError(error).cause);
 
 /**
  * Each block or frame costs an object and a call to the decoder, even if it is empty. So their

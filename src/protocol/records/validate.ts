@@ -562,10 +562,7 @@ function rejectCompressed(error: unknown): RejectedBatch {
     };
   }
   if (error instanceof CodecUnavailableError) {
-    return {
-      ...reject(Errors.UNSUPPORTED_COMPRESSION_TYPE, `${error.message}.`),
-      fix: 'start Node.js without --jitless. Under `ulimit -v`, add --disable-wasm-trap-handler',
-    };
+    return { ...reject(Errors.UNSUPPORTED_COMPRESSION_TYPE, `${error.message}.`), fix: error.fix };
   }
   if (error instanceof CorruptRecordError) {
     const message = `The records cannot be decompressed: ${error.message}.`;

@@ -11,8 +11,9 @@ import { crashOnBug } from '../../platform/process/crash';
 import { WorkerLostError } from '../../platform/workers/worker-lost-error';
 import { walkBatches } from '../../protocol/records/batches';
 import { asBuffer } from '../../protocol/records/bytes';
+import { isCodecOutOfDescriptors } from '../../protocol/records/corrupt-record-error';
 import type { StorageContext } from '../context';
-import { CleaningAbortedError, CorruptLogError } from '../errors';
+import { CleaningAbortedError, CorruptLogError, TooManyOpenFilesError } from '../errors';
 import { SEGMENT_SUFFIXES, segmentPath } from '../files/names';
 import { retryWhileTooManyOpenFiles } from '../files/sync';
 import type { Log } from '../log/log';
@@ -242,6 +243,7 @@ export class Cleaning {
     // Errors lose their class between threads. None of them is a disk error.
     const running = this.#tools.offload.run(task, input).catch((cause: unknown) => {
       if (cause instanceof WorkerLostError) throw cause;
+      if (isCodecOutOfDescriptors(cause)) throw new TooManyOpenFilesError(errorMessage(cause));
       throw new CorruptLogError(errorMessage(cause), { cause });
     });
     return this.#step(running);

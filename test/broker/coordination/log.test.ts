@@ -7,6 +7,7 @@ import { MetadataImage } from '../../../src/metadata/image/image';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { LoadStep } from '../../../src/state-machine/machine';
 import { recordCodec } from '../../../src/state-machine/record-codec';
+import { buildBatchInIsolation, failNextCodecRead } from '../../protocol/records/support';
 import { DataBroker, type TopicSpec } from '../../server/support/data-broker';
 import { FaultyDisk } from '../../storage/faulty-disk';
 
@@ -105,17 +106,9 @@ test('an append to an offline partition is rejected: storage', async () => {
   expect(() => log.append([offset(0)])).toThrow(expect.objectContaining({ rejection: 'storage' }));
 });
 
-test('a coordinator reads its log again later if there are too many open files', async () => {
-  const disk = new FaultyDisk();
-  const { replicas, world, machine } = await DataBroker.start([{ name: TOPIC }], disk);
+/** Starts a coordinator that collects the records which it replays. */
+function startCoordinator({ replicas, machine }: DataBroker) {
   const { clock, log: logger } = machine;
-  const partition = replicas.get(TOPIC, 0);
-  if (partition === undefined) throw new Error('no partition');
-  new CoordinatorLog(partition, codec, clock).append([offset(0), offset(1)]);
-  disk.openLimit = 0;
-  // This closes the file of the log.
-  expect(() => disk.assertCanOpen(1)).toThrow('EMFILE');
-
   const replayed: GroupRecord[] = [];
   const nothing = () => ({ records: [], soft: [], effects: [] });
   const coordinators = new CoordinatorRuntime({
@@ -140,6 +133,21 @@ test('a coordinator reads its log again later if there are too many open files',
     sender: { send: () => {} },
     commitTimeoutMs: 1000,
   });
+  return { coordinators, replayed };
+}
+
+test('a coordinator reads its log again later if there are too many open files', async () => {
+  const disk = new FaultyDisk();
+  const broker = await DataBroker.start([{ name: TOPIC }], disk);
+  const { replicas, world, machine } = broker;
+  const partition = replicas.get(TOPIC, 0);
+  if (partition === undefined) throw new Error('no partition');
+  new CoordinatorLog(partition, codec, machine.clock).append([offset(0), offset(1)]);
+  disk.openLimit = 0;
+  // This closes the file of the log.
+  expect(() => disk.assertCanOpen(1)).toThrow('EMFILE');
+
+  const { coordinators, replayed } = startCoordinator(broker);
   await world.advance(1000);
   expect(replayed).toEqual([]);
   disk.openLimit = Number.POSITIVE_INFINITY;
@@ -147,5 +155,17 @@ test('a coordinator reads its log again later if there are too many open files',
   expect(replayed).toMatchObject([offset(0), offset(1)]);
   const warnings = machine.lines.filter(({ level }) => level === 'warn' || level === 'error');
   expect(warnings).toHaveLength(1);
+  coordinators.close();
+});
+
+test('a coordinator reads its log again later if there are too many open files for a codec', async () => {
+  const broker = await DataBroker.start([{ name: TOPIC }]);
+  const record = { timestamp: 1, ...codec.encode(offset(0)) };
+  const compressed = buildBatchInIsolation([record], { compression: 'lz4' });
+  broker.replicas.get(TOPIC, 0)?.appendAsCoordinator(compressed);
+  failNextCodecRead('EMFILE');
+  const { coordinators, replayed } = startCoordinator(broker);
+  await broker.world.advance(2000);
+  expect(replayed).toMatchObject([offset(0)]);
   coordinators.close();
 });

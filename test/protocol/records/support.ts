@@ -1,8 +1,10 @@
 /** Random batches and changes to them, for the tests of records. */
+import type * as Fs from 'node:fs';
 import fc from 'fast-check';
 import * as batch from '../../../src/protocol/records/batch';
 import {
   type BatchOptions,
+  type buildBatch,
   type RecordIn,
   wrapRecords,
 } from '../../../src/protocol/records/builder';
@@ -82,3 +84,23 @@ export function rewrite(
   const payload = change(Buffer.from(bytes.subarray(start, end)));
   return wrapRecords(payload, { ...header, ...fields }, header.compression ?? 'none');
 }
+
+/** The next attempt to read the WebAssembly module of a codec fails with this error code. */
+export function failNextCodecRead(code: string): void {
+  const fs: typeof Fs = require('node:fs');
+  const { readFileSync } = fs;
+  const spy = jest.spyOn(fs, 'readFileSync').mockImplementation((path, options) => {
+    if (!String(path).endsWith('.wasm')) return readFileSync(path, options);
+    spy.mockRestore();
+    throw Object.assign(new Error(`${code}: open '${path}'`), { code });
+  });
+}
+
+/** Like `buildBatch`, but the caller's modules do not load the codec. */
+export const buildBatchInIsolation: typeof buildBatch = (...args) => {
+  let built: Buffer = Buffer.alloc(0);
+  jest.isolateModules(() => {
+    built = require('../../../src/protocol/records/builder').buildBatch(...args);
+  });
+  return built;
+};

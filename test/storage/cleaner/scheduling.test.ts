@@ -11,6 +11,7 @@ import { segmentPath } from '../../../src/storage/files/names';
 import type { Log } from '../../../src/storage/log/log';
 import { createLog } from '../../../src/storage/log/open';
 import type { LogSettings } from '../../../src/storage/settings';
+import { buildBatchInIsolation, failNextCodecRead } from '../../protocol/records/support';
 import { coldDisk } from '../cold-disk';
 import { FaultyDisk } from '../faulty-disk';
 import { batchOf, DIR, namesIn, offsetsOf, range, StorageFixture, TOPIC_ID } from '../support';
@@ -321,6 +322,25 @@ describe('the cleaner', () => {
       await clean();
       expect(offsetsOf(log)).toEqual([offset]);
     }
+  });
+
+  test('tries again if the worker has too many open files to load a codec', async () => {
+    const { machine, addLog, clean, problems } = newCleaner();
+    const record = { timestamp: 1, key: 'a', value: '1' };
+    const compressed = buildBatchInIsolation([record], { compression: 'lz4' });
+    const log = appendSegments(addLog([]), compressed, keyedBatch('a=2', 1));
+    // The error is copied, as it is between threads.
+    jest.spyOn(machine.offload, 'run').mockImplementationOnce(async (task, input) => {
+      try {
+        return task.work(input);
+      } catch (error) {
+        throw structuredClone(error);
+      }
+    });
+    failNextCodecRead('EMFILE');
+    await clean();
+    await clean();
+    expect([offsetsOf(log), problems()]).toEqual([[1], ['warn']]);
   });
 
   test('gives up a log after any other error of the worker, and leaves its directory online', async () => {

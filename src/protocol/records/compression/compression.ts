@@ -12,7 +12,7 @@ export const DEFAULT_DECOMPRESSED_LIMIT_BYTES = 128 * 1024 * 1024;
 
 /**
  * Decompresses records. Throws `DecompressionLimitError` as soon as they exceed `limitBytes`,
- * `CorruptRecordError` if the bytes are invalid, and `CodecUnavailableError` without WebAssembly.
+ * `CorruptRecordError` if the bytes are invalid, and `CodecUnavailableError` if loading fails.
  */
 export function decompress(
   compression: Exclude<CompressionType, 'none'>,

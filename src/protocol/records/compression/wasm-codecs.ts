@@ -6,7 +6,6 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { invariant } from '../../../base/invariant';
-import { errorMessage } from '../../../base/system-error';
 import {
   CodecUnavailableError,
   CorruptRecordError,
@@ -75,8 +74,6 @@ const MAX_REUSED_BYTES = 64 * 1024 * 1024;
 
 const modules = new Map<CodecName, object>();
 const instances = new Map<CodecName, Instance>();
-/** Without address space, each attempt would block the thread for several garbage collections. */
-const loadErrors = new Map<CodecName, CodecUnavailableError>();
 
 /** `level` is on the package's scale, from 1 (fastest) to 10 (smallest). */
 export function compressBlock({ codec, algorithm }: Format, bytes: Uint8Array, level = 1): Buffer {
@@ -196,9 +193,12 @@ function withInstance(codec: CodecName, use: (instance: Instance) => Buffer): Bu
   }
 }
 
+/** A failure is not remembered, because a lack of file descriptors or of memory can pass. */
 function instantiate(codec: CodecName): Instance {
-  const earlierError = loadErrors.get(codec);
-  if (earlierError !== undefined) throw earlierError;
+  if (typeof WebAssembly === 'undefined') {
+    const fix = 'start Node.js without --jitless';
+    throw new CodecUnavailableError(codec, new Error('there is no WebAssembly'), fix);
+  }
   try {
     const module = modules.get(codec) ?? compile(codec);
     modules.set(codec, module);
@@ -206,10 +206,8 @@ function instantiate(codec: CodecName): Instance {
     instances.set(codec, instance);
     return instance;
   } catch (cause) {
-    const message = `${codec} is not available: ${errorMessage(cause)}`;
-    const error = new CodecUnavailableError(message, { cause });
-    loadErrors.set(codec, error);
-    throw error;
+    const fix = 'send the batch again when the cause has passed, or use gzip';
+    throw new CodecUnavailableError(codec, cause, fix);
   }
 }
 
