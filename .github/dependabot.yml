@@ -10,6 +10,8 @@ updates:
     groups:
       compatible:
         update-types: [minor, patch]
+        # An update of this package needs a longer test; see docs/decisions/dependencies.md.
+        exclude-patterns: [compress-utils]
     versioning-strategy: increase-if-necessary
     ignore:
       # docs/decisions/dependencies.md explains these two.

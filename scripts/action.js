@@ -23,7 +23,7 @@ const INPUT_TYPES = new Map(
 const REPEATABLE_TYPES = ['list', 'lines', 'topics', 'users', 'settings'];
 /** What build.js reads and loads. The other development packages would triple the time. */
 const SOURCES = ['src', 'web', 'scripts', 'tsconfig.json', 'package-lock.json'];
-const BUILD_PACKAGES = ['esbuild', 'jose', 'unbash', 'preact', '@preact/signals'];
+const BUILD_PACKAGES = ['esbuild', 'compress-utils', 'jose', 'unbash', 'preact', '@preact/signals'];
 const SECRETS = ['OTTLA_TOKEN', 'KAFKA_SASL_PASSWORD'];
 const START_TIMEOUT_MS = 120_000;
 /** The command of `ottla exec`. It prints its variables, and lives as long as the broker. */

@@ -1,4 +1,4 @@
-/** Bundles the command, the library, the worker and the console's page into dist/. */
+/** Bundles the command, the library, the worker, the codecs and the console's page into dist/. */
 const { build } = require('esbuild');
 const { createHash } = require('node:crypto');
 const {
@@ -40,15 +40,26 @@ const bundled = {
   sourcesContent: false,
   legalComments: 'none',
 };
+/** The codecs, and the licenses of the packages that dist/ contains. */
+const COPIES = {
+  'lz4.wasm': 'compress-utils/dist/algorithms/lz4/lz4.wasm',
+  'snappy.wasm': 'compress-utils/dist/algorithms/snappy/snappy.wasm',
+  'zstd.wasm': 'compress-utils/dist/algorithms/zstd/zstd.wasm',
+  'compress-utils-license.txt': 'compress-utils/LICENSE',
+  'compress-utils-notices.txt': 'compress-utils/THIRD_PARTY_NOTICES.md',
+  'jose-license.txt': 'jose/LICENSE.md',
+  'unbash-license.txt': 'unbash/LICENSE',
+};
 
 const hashOf = (text) => createHash('sha256').update(text).digest('hex');
 const filesOf = async (options) => (await build(options)).outputFiles;
 
+/** `text` can also be a Buffer. */
 function write({ path, text }) {
   const name = basename(path);
   // src/platform/process/cached-code.ts compares the hash with that of its cache.
   const isCached = /^(command|library)\.(.+\.)?js$/.test(name);
-  const end = isCached ? `// ${hashOf(text)}` : '';
+  const content = isCached ? `${text}// ${hashOf(text)}` : text;
   if (isCached && /\P{ASCII}/u.test(text)) {
     throw new Error(`${name} must be ASCII: use \\u escapes in regular expressions`);
   }
@@ -58,7 +69,7 @@ function write({ path, text }) {
   mkdirSync(dirname(path), { recursive: true });
   // Write to a temporary name first, so that a starting broker never reads an incomplete file.
   const temporary = join(dir, `.${name}.${process.pid}`);
-  writeFileSync(temporary, text + end, { mode: name === 'ottla.js' ? 0o755 : 0o644 });
+  writeFileSync(temporary, content, { mode: name === 'ottla.js' ? 0o755 : 0o644 });
   renameSync(temporary, path);
 }
 
@@ -111,12 +122,11 @@ async function main() {
       outExtension: { '.js': '.mjs' },
     }),
   ]);
-  // The bundle contains these packages, so dist/ must contain their licenses.
-  const licenses = ['jose/LICENSE.md', 'unbash/LICENSE'].map((file) => ({
-    path: join(dir, `${dirname(file)}-license.txt`),
-    text: readFileSync(join(root, 'node_modules', file), 'utf8'),
+  const copies = Object.entries(COPIES).map(([name, source]) => ({
+    path: join(dir, name),
+    text: readFileSync(join(root, 'node_modules', source)),
   }));
-  for (const file of [...files.flat(), ...licenses, stamp]) write(file);
+  for (const file of [...files.flat(), ...copies, stamp]) write(file);
   // The names of parts and of the page's files change, so those of earlier builds would pile up.
   const written = new Set(files.flat().map(({ path }) => path));
   const pathsIn = (parent) => readdirSync(parent).map((name) => join(parent, name));

@@ -23,13 +23,8 @@ const ALL_SYSTEMS = ['darwin', 'linux', 'win32'].flatMap((name) => [
   `${name}-arm64`,
   `${name}-x64`,
 ]);
-/** ottla resolves the index.js of a codec, without loading it, to find the module beside it. */
-const CODEC_FILES = ['lz4', 'snappy', 'zstd'].flatMap((codec) => [
-  `compress-utils/dist/algorithms/${codec}/index.js`,
-  `compress-utils/dist/algorithms/${codec}/${codec}.wasm`,
-]);
-/** Files that ottla or a package reads without `require`. */
-const ASSETS = [...CODEC_FILES, 'yargs/locales/en.json'];
+/** Files that a package reads without `require`. */
+const ASSETS = ['yargs/locales/en.json'];
 
 const exists = (path) => fs.existsSync(join(root, path));
 const filesIn = (dir) => fs.readdirSync(join(root, dir)).map((name) => `${dir}/${name}`);
@@ -108,6 +103,7 @@ function writeFiles(dir, { hasAddOns }) {
     ...code.filter((path) => !path.includes('-musl/')),
     ...(hasAddOns ? [THIS_SYSTEM] : ALL_SYSTEMS).map(lockFor),
     ...ASSETS.map((path) => `node_modules/${path}`),
+    ...filesIn('dist').filter((path) => path.endsWith('.wasm')),
     ...filesIn('dist/console'),
   ];
   const paths = new Set([...loaded, ...loaded.flatMap(manifestsAbove), 'LICENSE', 'NOTICE']);

@@ -4,6 +4,8 @@ const { join } = require('node:path');
 
 const RULE = '='.repeat(100);
 const LINKED_LICENSES = join(__dirname, 'linked-licenses.txt');
+/** dist/ contains code of these packages. */
+const BUNDLED = ['compress-utils', 'jose', 'unbash'].map((name) => `node_modules/${name}`);
 /** According to its CMakeLists.txt, this add-on has only its own C code. */
 const WITHOUT_LIBRARIES = 'fs-native-extensions';
 /** A source path in Cargo's registry, or among the dependencies of Rust's standard library. */
@@ -50,7 +52,7 @@ function thirdPartyLicenses(root, paths) {
   const read = (...path) => readFileSync(join(root, ...path), 'utf8').replaceAll('\r\n', '\n');
   const manifestOf = (dir) => JSON.parse(read(dir, 'package.json'));
   const packagesOfFiles = paths.flatMap((path) => packageOf(path) ?? []);
-  const dirs = [...new Set([...packagesOfFiles, 'node_modules/jose', 'node_modules/unbash'])];
+  const dirs = [...new Set([...packagesOfFiles, ...BUNDLED])];
   const loaderOf = (dir) =>
     dirs.find((other) => manifestOf(other).optionalDependencies?.[manifestOf(dir).name]);
 

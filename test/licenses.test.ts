@@ -12,7 +12,12 @@ const licensed = (name: string, version = '1.0.0') => ({
   [`node_modules/${name}/package.json`]: JSON.stringify({ name, version }),
   [`node_modules/${name}/LICENSE`]: `The terms of ${name}.`,
 });
-const BUNDLED = { ...licensed('jose'), ...licensed('unbash'), 'dist/console/licenses.txt': '' };
+const BUNDLED = {
+  ...licensed('compress-utils'),
+  ...licensed('jose'),
+  ...licensed('unbash'),
+  'dist/console/licenses.txt': '',
+};
 
 const addOn = (name: string, version: string, crate: string) => ({
   ...licensed(name, version),

@@ -252,7 +252,6 @@ describe('the package', () => {
     const exact = expect.stringMatching(EXACT_VERSION);
     expect(Object.fromEntries(entries)).toEqual({
       '@node-rs/crc32': exact,
-      'compress-utils': exact,
       'ffi-rs': exact,
       'fs-native-extensions': exact,
     });

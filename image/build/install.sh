@@ -5,7 +5,7 @@ set -euo pipefail
 
 node -e '
   const manifest = require("./package.json");
-  const needed = ["esbuild", "jose", "unbash", "preact", "@preact/signals"];
+  const needed = ["esbuild", "compress-utils", "jose", "unbash", "preact", "@preact/signals"];
   const devDependencies = Object.fromEntries(needed.map((name) => [name, manifest.devDependencies[name]]));
   const reduced = { ...manifest, devDependencies, peerDependencies: {} };
   fs.writeFileSync("package.json", JSON.stringify(reduced, null, 2));

@@ -61,14 +61,10 @@ export const cases: readonly ImageCase[] = [
       const lock = 'fs-native-extensions';
       // Of that package, ottla loads only the binary.
       const lockBinary = `${lock}/prebuilds/linux-${process.arch}/${lock}.node`;
-      const modules = Object.keys(dependencies)
-        .filter((name) => name !== 'compress-utils')
-        .map((name) => (name === lock ? lockBinary : name));
+      const modules = Object.keys(dependencies).map((name) => (name === lock ? lockBinary : name));
       const load = modules.map((name) => `require('${name}')`);
       await shell.sh(`cd /usr/lib/ottla && node -e "${load.join(';')}"`);
-      // Of compress-utils, ottla loads only the WebAssembly modules.
-      const algorithms = '/usr/lib/ottla/node_modules/compress-utils/dist/algorithms';
-      await shell.sh(`cd ${algorithms} && ls lz4/lz4.wasm snappy/snappy.wasm zstd/zstd.wasm`);
+      await shell.sh('cd /usr/lib/ottla/dist && ls lz4.wasm snappy.wasm zstd.wasm');
     },
   },
   {

@@ -34,7 +34,7 @@ function checkVersionAndLicenses(dir: string): void {
     .filter((path) => basename(path) !== 'package.json')
     .flatMap((path) => path.match(/.*node_modules\/((?:@[^/]+\/)?[^@/]+)\//)?.[1] ?? []);
   ok(installed.includes('yargs'), `${dir} has no packages`);
-  const missing = [...new Set(installed), 'jose', 'unbash', 'preact'].filter(
+  const missing = [...new Set(installed), 'compress-utils', 'jose', 'unbash', 'preact'].filter(
     (name) => !RegExp(`^${name}( \\d.*)?$`, 'm').test(licenses),
   );
   deepEqual(missing, []);
@@ -149,6 +149,8 @@ export const parts = [
       equal(JSON.parse(read(at, 'package.json')).version, VERSION);
       match(read(at, 'LICENSE'), /Apache License/);
       match(read(at, 'NOTICE'), /trademarks/);
+      match(read(at, 'dist/compress-utils-license.txt'), /MIT/);
+      match(read(at, 'dist/compress-utils-notices.txt'), /^## Zstandard.*^## LZ4.*^## snappy/ms);
       match(read(at, 'dist/jose-license.txt'), /MIT/);
       match(read(at, 'dist/unbash-license.txt'), /Permission to use, copy, modify/);
       match(read(at, 'dist/console/licenses.txt'), /^preact$/m);

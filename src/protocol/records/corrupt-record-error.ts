@@ -1,5 +1,10 @@
 /** The errors for records that cannot be read. */
-import { asError, errorMessage, isOutOfDescriptors, systemErrorCode } from '../../base/system-error';
+import {
+  asError,
+  errorMessage,
+  isOutOfDescriptors,
+  systemErrorCode,
+} from '../../base/system-error';
 
 /** The bytes are not valid records. */
 export class CorruptRecordError extends Error {

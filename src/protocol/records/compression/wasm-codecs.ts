@@ -212,6 +212,8 @@ function instantiate(codec: CodecName): Instance {
 }
 
 function compile(codec: CodecName): object {
-  const dir = dirname(require.resolve(`compress-utils/${codec}`));
+  // The build copies the modules beside the bundle, because users do not install the package.
+  const isBundled = __filename.endsWith('.js');
+  const dir = isBundled ? __dirname : dirname(require.resolve(`compress-utils/${codec}`));
   return new WebAssembly.Module(readFileSync(join(dir, `${codec}.wasm`)));
 }

@@ -35,7 +35,9 @@ describe.each(['lz4', 'snappy', 'zstd'] as const)('%s', (compression) => {
   /** The returned function validates the batch with modules that have not loaded a codec yet. */
   function newValidation() {
     jest.resetModules();
-    const { validateAppend }: typeof Validate = require('../../../../src/protocol/records/validate');
+    const {
+      validateAppend,
+    }: typeof Validate = require('../../../../src/protocol/records/validate');
     return () => validateAppend(Buffer.from(records), SETTINGS, NOW);
   }
 

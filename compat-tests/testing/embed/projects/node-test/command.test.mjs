@@ -16,10 +16,7 @@ async function ottla(...args) {
 }
 
 test('every dependency loads', async () => {
-  // compress-utils has an entry point for each codec, and no main one.
-  const codecs = ['lz4', 'snappy', 'zstd'].map((codec) => `compress-utils/${codec}`);
-  const others = Object.keys(dependencies).filter((name) => name !== 'compress-utils');
-  for (const name of [...codecs, ...others]) {
+  for (const name of Object.keys(dependencies)) {
     const isJson = import.meta.resolve(name).endsWith('.json');
     await import(name, isJson ? { with: { type: 'json' } } : undefined);
   }
