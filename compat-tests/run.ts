@@ -7,6 +7,7 @@
 import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
+import { suite as damagedBatches } from './apache-kafka/damaged-batches/suite';
 import { suites as differences } from './apache-kafka/differences/suite';
 import { suite as facts } from './apache-kafka/facts/suite';
 import { suite as apacheKafka } from './apache-kafka/integration-tests/suite';
@@ -76,6 +77,7 @@ const SUITES: readonly AnySuite[] = [
   compaction,
   consoleOfKafka,
   ...chaos,
+  damagedBatches,
   ...diagnoses,
   ...differences,
   disks,
@@ -143,11 +145,12 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
   --rounds      kafkajs and examples: runs the tests several times on the same brokers;
                 apache-kafka: runs each test several times, and counts every result;
                 idle: runs the tests of the shop several times;
-                registry-avro: tries that many times as many seeds
+                registry-avro and damaged-batches: tries that many times as many seeds
   --runs        guarantees: runs each test N times, with all its setups in turn; 6 covers all;
                 clients: runs each test N times, with ottla's default timeouts;
                 sinks: runs each check N times
-  --seed        guarantees and moving-clusters: chooses the setups; by default a random number
+  --seed        guarantees and moving-clusters: chooses the setups; damaged-batches: chooses the
+                batches; by default a random number
   --sample      runs only a sample of each large matrix, chosen by this seed; also sets --seed
   --set         a setting for the brokers that run as the command, for example
                 ottla.zero.copy.min.bytes=1

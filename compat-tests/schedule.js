@@ -52,6 +52,7 @@ const ROWS = [
   // A release waits for all suites of the scope `ci`, and the site must not block it.
   ['site', 'all', 'computes', 213, 107],
   ['facts', 'all', 'computes', 40, 13],
+  ['damaged-batches', 'all', 'computes', 60, 40],
   ['commands', 'ci', 'computes', 73, 40],
   ['tour', 'ci', 'computes', 38, 31],
   ['kafka-tools', 'ci', 'computes', 357, 116],

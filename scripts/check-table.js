@@ -36,6 +36,8 @@ module.exports = {
   'src/broker/plan/': 'test/cli test/testing/embed image',
   'src/platform/': 'slow chaos disks node',
   'src/protocol/': 'test/protocol test/server fuzzer kcat old-clients java',
+  'src/protocol/records/compression/':
+    'test/protocol test/server fuzzer kcat old-clients java damaged-batches',
   'src/raft/': 'test/raft test/broker simulation chaos cluster mixed',
   'src/tools/': 'slow',
   'src/tools/registry/': 'test/tools test/testing test/cli registry-serializers fuzzer',
@@ -69,6 +71,7 @@ module.exports = {
   'test/web/': 'browser',
 
   // These suites run with their long tests too, and fail if their tools are missing.
+  'compat-tests/apache-kafka/damaged-batches/': 'damaged-batches',
   'compat-tests/apache-kafka/differences/': 'differences differences-kafka',
   'compat-tests/apache-kafka/facts/': 'facts',
   'compat-tests/apache-kafka/integration-tests/': 'test/compat apache-kafka',
@@ -154,7 +157,7 @@ module.exports = {
   '.github/': 'install',
   'action.yml': 'install',
   'package.json': 'package slow embed install',
-  'package-lock.json': 'package slow embed install',
+  'package-lock.json': 'package slow embed install damaged-batches',
   'jest.config.js': 'slow',
   'tsconfig.json': 'package',
   '.dependency-cruiser.js': 'layers',
