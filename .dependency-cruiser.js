@@ -194,7 +194,7 @@ module.exports = {
         path: '^src/',
         pathNot: [
           '^src/(platform|tools/http|testing/runners|cli)/',
-          // This file reads only its own code, which `require` cannot load.
+          // This file reads only its own code, which `require` cannot load, and a limit for it.
           '^src/protocol/records/compression/wasm-codecs\\.ts$',
         ],
       },

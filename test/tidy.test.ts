@@ -108,7 +108,7 @@ describe('sources', () => {
   test('use the operating system, clocks and random numbers only in platform, http, commands and runners', () => {
     const inside = sourcesExcept('platform/', 'tools/http/', 'cli/', 'testing/runners/');
     expect(inside.flatMap(forbiddenUses)).toEqual([
-      // This file reads only its own code, which `require` cannot load.
+      // This file reads only its own code, which `require` cannot load, and a limit for it.
       expect.stringMatching(/\/wasm-codecs\.ts:\d+ node:fs$/),
     ]);
   });

@@ -3,9 +3,10 @@
  * JavaScript loads them only asynchronously, and allocates a buffer for each result. So this file
  * calls their C interface (compress_utils.h).
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { invariant } from '../../../base/invariant';
+import { asError } from '../../../base/system-error';
 import {
   CodecUnavailableError,
   CorruptRecordError,
@@ -74,6 +75,8 @@ const MAX_REUSED_BYTES = 64 * 1024 * 1024;
 
 const modules = new Map<CodecName, object>();
 const instances = new Map<CodecName, Instance>();
+/** V8 throws these only after several garbage collections, which block the thread. */
+const outOfMemoryErrors = new Map<CodecName, unknown>();
 
 /** `level` is on the package's scale, from 1 (fastest) to 10 (smallest). */
 export function compressBlock({ codec, algorithm }: Format, bytes: Uint8Array, level = 1): Buffer {
@@ -193,22 +196,33 @@ function withInstance(codec: CodecName, use: (instance: Instance) => Buffer): Bu
   }
 }
 
-/** A failure is not remembered, because a lack of file descriptors or of memory can pass. */
+/**
+ * Each call tries again, because a lack of file descriptors or of memory can pass. The exception is
+ * a limit on the address space that was too low before: an instance reserves 10 GB of it.
+ */
 function instantiate(codec: CodecName): Instance {
   if (typeof WebAssembly === 'undefined') {
     const fix = 'start Node.js without --jitless';
     throw new CodecUnavailableError(codec, new Error('there is no WebAssembly'), fix);
   }
   try {
+    if (outOfMemoryErrors.has(codec) && hasAddressSpaceLimit()) throw outOfMemoryErrors.get(codec);
     const module = modules.get(codec) ?? compile(codec);
     modules.set(codec, module);
     const instance = new Instance(new WebAssembly.Instance(module).exports);
     instances.set(codec, instance);
+    outOfMemoryErrors.delete(codec);
     return instance;
   } catch (cause) {
+    if (asError(cause).name === 'RangeError') outOfMemoryErrors.set(codec, cause);
     const fix = 'send the batch again when the cause has passed, or use gzip';
     throw new CodecUnavailableError(codec, cause, fix);
   }
+}
+
+function hasAddressSpaceLimit(): boolean {
+  const path = '/proc/self/limits';
+  return existsSync(path) && /^Max address space +\d/m.test(readFileSync(path, 'utf8'));
 }
 
 function compile(codec: CodecName): object {

@@ -1,4 +1,5 @@
-/** An error while a codec is loaded must affect only the batch that needed it. */
+/** An error while a codec is loaded must not outlast its cause. */
+import type * as Fs from 'node:fs';
 import { wallMs } from '../../../../src/base/times';
 import { Errors } from '../../../../src/protocol/errors';
 import { buildBatch } from '../../../../src/protocol/records/builder';
@@ -55,6 +56,22 @@ describe.each(['lz4', 'snappy', 'zstd'] as const)('%s', (compression) => {
       message: expect.stringContaining(reason),
       fix: expect.not.stringMatching(/jitless|trap-handler/),
     });
+  });
+
+  test('is not loaded again after "Out of memory" while the address space has a limit', () => {
+    const validate = newValidation();
+    const fs: typeof Fs = require('node:fs');
+    const { readFileSync } = fs;
+    let limit = '4096000000';
+    jest.spyOn(fs, 'existsSync').mockReturnValue(true);
+    jest.spyOn(fs, 'readFileSync').mockImplementation((path, options) => {
+      if (path !== '/proc/self/limits') return readFileSync(path, options);
+      return `Max open files    1024    1024    files\nMax address space    ${limit}    unlimited`;
+    });
+    failNextInstance();
+    expect([validate().outcome, validate().outcome]).toEqual(['rejected', 'rejected']);
+    limit = 'unlimited';
+    expect(validate().outcome).toBe('accepted');
   });
 
   test('without WebAssembly gets only the advice to remove --jitless', () => {
