@@ -56,3 +56,11 @@ export const isCodecOutOfDescriptors = (error: unknown): boolean =>
 export function checkBlockCount(count: number, limitBytes: number): void {
   if (count > 1024 + limitBytes / 1024) throw new DecompressionLimitError(limitBytes);
 }
+
+/**
+ * Java's decoders for gzip and snappy call themselves to skip an empty stream. A few thousand such
+ * streams overflow the stack of Kafka, and of a consumer.
+ */
+export function checkEmptyStreamCount(count: number): void {
+  if (count > 500) throw new CorruptRecordError('too many concatenated streams are empty');
+}

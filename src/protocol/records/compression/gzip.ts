@@ -1,11 +1,18 @@
 /** gzip (RFC 1952), with Node's zlib. */
 import { constants, gunzipSync, gzipSync } from 'node:zlib';
-import { CorruptRecordError, DecompressionLimitError } from '../corrupt-record-error';
+import { asBuffer } from '../bytes';
+import {
+  CorruptRecordError,
+  checkEmptyStreamCount,
+  DecompressionLimitError,
+} from '../corrupt-record-error';
 import { trackGarbage } from './garbage';
 
 /** The maximum compression ratio of deflate. */
 const MAX_RATIO = 1032;
 const MIN_CHUNK = 16 * 1024;
+/** The trailer of an empty member, and the start of the next member. */
+const AFTER_EMPTY_MEMBER = Buffer.from([0, 0, 0, 0, 0, 0, 0, 0, 0x1f, 0x8b, 0x08]);
 
 /** Levels 1 to 9, or -1 for zlib's default, which is also Kafka's. */
 export function compressGzip(bytes: Uint8Array, level = constants.Z_DEFAULT_COMPRESSION): Buffer {
@@ -14,6 +21,7 @@ export function compressGzip(bytes: Uint8Array, level = constants.Z_DEFAULT_COMP
 
 /** Decompresses all gzip members. Other bytes at the end are ignored if the first is zero. */
 export function decompressGzip(bytes: Uint8Array, limitBytes: number): Buffer {
+  checkEmptyMembers(asBuffer(bytes));
   try {
     const chunkSize = Math.max(Math.min(claimedSize(bytes), limitBytes) + 1, MIN_CHUNK);
     // If the output filled the chunk exactly, zlib would allocate a second one.
@@ -26,6 +34,18 @@ export function decompressGzip(bytes: Uint8Array, limitBytes: number): Buffer {
     const code = (error as NodeJS.ErrnoException).code;
     if (code === 'ERR_BUFFER_TOO_LARGE') throw new DecompressionLimitError(limitBytes);
     throw new CorruptRecordError(`gzip: ${(error as Error).message}`);
+  }
+}
+
+/**
+ * zlib does not say where the members end, so this searches for the empty ones. Records that have
+ * the same bytes many times do not count, because deflate replaces repetitions.
+ */
+function checkEmptyMembers(bytes: Buffer): void {
+  let at = bytes.indexOf(AFTER_EMPTY_MEMBER);
+  for (let count = 1; at >= 0; count++) {
+    checkEmptyStreamCount(count);
+    at = bytes.indexOf(AFTER_EMPTY_MEMBER, at + 1);
   }
 }
 

@@ -9,6 +9,7 @@ import { asBuffer } from '../bytes';
 import {
   CorruptRecordError,
   checkBlockCount,
+  checkEmptyStreamCount,
   DecompressionLimitError,
 } from '../corrupt-record-error';
 import { compressBlock, decompressBlocks, SNAPPY_BLOCK } from './wasm-codecs';
@@ -68,17 +69,20 @@ function readBlocks(bytes: Buffer, limitBytes: number): Buffer[] {
   if (!startsWithHeader(bytes)) return [bytes];
   const blocks: Buffer[] = [];
   let at = HEADER_BYTES;
+  let headersInARow = 0;
   // One to three bytes at the end are too short for a length. snappy-java ignores them too.
   while (at + 4 <= bytes.length) {
     const length = bytes.readInt32BE(at);
     if (length === MAGIC_AS_LENGTH) {
       checkFurtherHeader(bytes.subarray(at, at + HEADER_BYTES));
+      checkEmptyStreamCount(headersInARow++);
       at += HEADER_BYTES;
       continue;
     }
     const end = at + 4 + length;
     if (length < 0 || end > bytes.length) throw new CorruptRecordError('incomplete snappy block');
     checkBlockCount(blocks.push(bytes.subarray(at + 4, end)), limitBytes);
+    headersInARow = 0;
     at = end;
   }
   return blocks;

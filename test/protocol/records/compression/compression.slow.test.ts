@@ -128,6 +128,21 @@ describe.each([gzip, snappy, lz4, zstd])('$name', (codec) => {
   });
 });
 
+describe.each([gzip, snappy])('$name with many concatenated streams', (codec) => {
+  const streamsOf = (text: string, count: number) =>
+    Buffer.concat(Array(count).fill(codec.compress(Buffer.from(text))));
+
+  test('is accepted if they have content, or if few are empty', () => {
+    const streams = Buffer.concat([streamsOf('', 100), streamsOf('a', 1000)]);
+    expect(codec.decompress(streams, LIMIT)).toHaveLength(1000);
+  });
+
+  test('is rejected if so many are empty that the stack of a Java consumer can overflow', () => {
+    const streams = Buffer.concat([streamsOf('', 1000), streamsOf('a', 1)]);
+    expect(() => codec.decompress(streams, LIMIT)).toThrow('empty');
+  });
+});
+
 describe('lz4 and an independent implementation', () => {
   test("read each other's frames", () => {
     fc.assert(
