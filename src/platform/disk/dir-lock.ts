@@ -4,6 +4,7 @@
  * directory at the same time. The system releases the lock when the process exits, even by a crash.
  */
 import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
 import { systemErrorCode } from '../../base/system-error';
 import type { DiskLock } from '../platform';
 
@@ -40,7 +41,9 @@ function loadNative(): NativeLocks | undefined {
   try {
     // The package's own loader reads 15 files to find this one, which takes a tenth of startup.
     const { platform, arch } = process;
-    return require(`fs-native-extensions/prebuilds/${platform}-${arch}/fs-native-extensions.node`);
+    // With a package name, Node.js would search for a missing build in all parent directories.
+    const packageDir = dirname(require.resolve('fs-native-extensions/package.json'));
+    return require(join(packageDir, `prebuilds/${platform}-${arch}/fs-native-extensions.node`));
   } catch {
     // The caller sees `isEnforced: false`, and the broker logs a warning at startup.
     return undefined;

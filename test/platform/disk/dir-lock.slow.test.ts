@@ -1,8 +1,10 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { runOrThrow } from '../../../compat-tests/support/process';
 import { lockFile } from '../../../src/platform/disk/dir-lock';
+import { ROOT } from '../../support/root';
 import { skipIf } from '../../support/skip';
 
 const JAVA_LOCKER = `
@@ -79,6 +81,21 @@ testWithJava('our lock and that of a Java process exclude each other', async () 
   expect(lock?.isEnforced).toBe(true);
   expect(await locker('java', [source, path])).toBe('refused');
   lock?.unlock();
+});
+
+test('on a machine without a build of the lock, no parent directory is searched for one', async () => {
+  // Another user can create this file if ottla is installed below /tmp.
+  const foreignDir = join(dir, 'foreign/fs-native-extensions/prebuilds/linux-ppc64');
+  mkdirSync(foreignDir, { recursive: true });
+  writeFileSync(join(foreignDir, 'fs-native-extensions.node.js'), 'console.log("foreign code");');
+  const script = `
+    const { lockFile } = require(${JSON.stringify(join(ROOT, 'src/platform/disk/dir-lock'))});
+    Object.defineProperties(process, { platform: { value: 'linux' }, arch: { value: 'ppc64' } });
+    console.log(lockFile(${JSON.stringify(path)}).isEnforced);`;
+  // Node.js searches NODE_PATH just as it does the parent directories.
+  const env = { NODE_PATH: join(dir, 'foreign') };
+  const args = ['-r', require.resolve('ts-node/register/transpile-only'), '-e', script];
+  expect((await runOrThrow(process.execPath, args, { env })).stdout).toBe('false\n');
 });
 
 test('if the system has no such locks, the directory is used without one and a warning is logged', () => {
