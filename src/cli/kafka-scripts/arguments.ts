@@ -152,6 +152,8 @@ export class Arguments {
     const { commands } = this.syntax;
     const [command] = this.#positionals;
     if (commands === undefined || command === undefined || commands.includes(command)) return;
+    // Any other word can be part of an unquoted password.
+    if (!/^[a-z-]+$/.test(command)) throw new UsageError('unexpected argument');
     throw new UsageError(`ottla supports ${commands.join(', ')}, but not '${command}'`);
   }
 
