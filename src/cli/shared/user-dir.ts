@@ -40,7 +40,7 @@ export function ensureUserDir(temporaryDir = tmpdir()): string {
   if (problem === undefined) return dir;
   throw new OperatorError(
     `ottla does not trust ${dir}, because ${problem}. ` +
-      'Delete it, or set TMPDIR to the short path of a directory of your own.',
+      'Set TMPDIR to the short path of a directory of your own, or have its owner delete it.',
   );
 }
 
