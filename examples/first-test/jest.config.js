@@ -1,2 +1,2 @@
-const ottla = { groups: ['billing'], resetBeforeEach: true }; // Name the group of each service.
+const ottla = { topics: ['orders', 'invoices'], groups: ['billing'], resetBeforeEach: true };
 module.exports = { preset: 'ottla/jest', globals: { ottla } };

@@ -5,7 +5,9 @@ import type { Platform } from '../platform/platform';
 import type { ApiListener } from '../protocol/api';
 import { apiByKey } from '../protocol/apis';
 import type { Authorizer } from '../security/authorizer/authorizer';
+import type { RequestInterceptor } from '../server/dispatch';
 import { ForwardedRequestHandler } from '../server/forwarding/forwarded-requests';
+import { LeniencyWarnings } from '../server/leniency-warnings';
 import type { ClientQuotas } from '../server/quotas/client-quotas';
 import type { Registry } from '../server/registry';
 import type { ApiVersionRange, BrokerHeartbeats, Services } from '../server/services';
@@ -21,7 +23,7 @@ export interface ServicesContext {
   readonly authorizer: Authorizer | undefined;
   readonly counters: Services['counters'];
   readonly observer: Services['observer'];
-  readonly interceptor: Services['interceptor'];
+  readonly interceptor: RequestInterceptor | undefined;
   readonly unsentBytes: Services['unsentBytes'];
   readonly listeners: Services['listeners'];
   readonly clusterId: string;
@@ -46,6 +48,7 @@ export function createServices(context: ServicesContext): Services {
   const services: Services = {
     clock,
     logger: log,
+    warnings: context.interceptor?.warnings ?? new LeniencyWarnings('log'),
     offload,
     disk,
     nodeId: settings.nodeId,

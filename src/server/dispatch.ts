@@ -31,8 +31,8 @@ import type { RequestContext } from './context';
 import type { Counters } from './counters';
 import { EncodedResponse } from './forwarding/encoded-response';
 import type { AnyHandler } from './handler';
+import type { LeniencyWarnings } from './leniency-warnings';
 import { isServed, type Registry, servedVersions } from './registry';
-import { RemovedVersionWarnings } from './removed-versions';
 import {
   checkChanges,
   decodeWithinBudget,
@@ -49,7 +49,7 @@ const MAX_ITEMS_DURING_LOGIN = 100;
 /** Lets test helpers watch and change the requests that arrive on connections. */
 export interface RequestInterceptor extends AppendInterceptor {
   /** Replaces the node's own, so that a client gets one warning for the whole cluster. */
-  readonly removedVersions: RemovedVersionWarnings;
+  readonly warnings: LeniencyWarnings;
   /** Runs instead of `handleRequest`, and returns and throws the same. */
   handle(request: InFlightRequest, services: Services): unknown;
 }
@@ -58,7 +58,6 @@ export class Dispatcher {
   readonly #reader = new Reader();
   readonly #writer = new Writer();
   readonly #longIds = new LongIds();
-  readonly #removedVersions: RemovedVersionWarnings;
 
   /** Undefined until the server starts. Connections wait until then. */
   services: Services | undefined;
@@ -69,9 +68,7 @@ export class Dispatcher {
     private readonly addresses?: ClientAddresses,
     private readonly counters?: Counters,
     private readonly observer?: ClientObserver,
-  ) {
-    this.#removedVersions = interceptor?.removedVersions ?? new RemovedVersionWarnings('log');
-  }
+  ) {}
 
   /**
    * Decodes the request in a frame and runs its handler. Throws MalformedFrameError or
@@ -140,7 +137,7 @@ export class Dispatcher {
     request.stopwatch = services.quotas?.startStopwatch();
     if (!isSupported) request.result = unsupportedVersion(handler);
     else if (isAllowed) {
-      if (isRemoved) this.#removedVersions.report(request, services.logger);
+      if (isRemoved) services.warnings.reportRemovedVersion(api, request, services.logger);
       if (session.isBootstrapping) this.addresses?.observe(request, services);
       request.result = encodeIfLarge(api, this.#handle(request, services), request, services);
     } else request.result = authenticator?.reject(api, request.body, request);

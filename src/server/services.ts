@@ -24,6 +24,7 @@ import type { RequestContext } from './context';
 import type { GroupCoordinator, ShareCoordinators, TransactionCoordinator } from './coordinators';
 import type { Counters } from './counters';
 import type { EncodedResponse } from './forwarding/encoded-response';
+import type { LeniencyWarnings } from './leniency-warnings';
 import type { ClientQuotas } from './quotas/client-quotas';
 import type { EndOffsets, GroupStates } from './share/group-states';
 import type { SharePartitionManager } from './share/share-partition-manager';
@@ -32,6 +33,7 @@ import type { ClientMetricsManager } from './telemetry/client-metrics-manager';
 export interface Services {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly warnings: LeniencyWarnings;
   /** Runs long computations on another thread. */
   readonly offload: Offload;
   readonly disk: Pick<

@@ -115,7 +115,9 @@ export function withFastDefaults(properties: Properties, use: Use): Properties {
 export const LENIENCIES = {
   'new-topic-at-once': {
     kafka: 'The Metadata request that creates a topic gets UNKNOWN_TOPIC_OR_PARTITION for it.',
-    ottla: '[kafkajs gets the topic](../decisions/new-topics.md), because it would not retry.',
+    ottla:
+      '[kafkajs gets the topic](../decisions/new-topics.md), because its consumer would not ' +
+      'retry. The broker warns once.',
   },
   'coordinator-at-once': {
     kafka: 'The FindCoordinator that creates an internal topic gets COORDINATOR_NOT_AVAILABLE.',

@@ -13,7 +13,7 @@ import { ApiError, errorName } from '../../protocol/errors';
 import type { AppendOutcome, Partition } from '../../replication/partition/partition';
 import type { InFlightRequest } from '../../server/connection/in-flight-request';
 import { handleRequest, type RequestInterceptor } from '../../server/dispatch';
-import { RemovedVersionWarnings } from '../../server/removed-versions';
+import { LeniencyWarnings } from '../../server/leniency-warnings';
 import { findErrors } from '../../server/response-errors';
 import type { AppendInterceptor, Services } from '../../server/services';
 import type { Session } from '../../server/session';
@@ -92,7 +92,7 @@ export interface Stage {
 /** Tracks what the clients of a cluster do. All nodes share one instance, across restarts. */
 export class Traffic implements RequestInterceptor {
   readonly journal = new Journal();
-  readonly removedVersions = new RemovedVersionWarnings('stderr');
+  readonly warnings = new LeniencyWarnings('stderr');
   readonly reads: GroupReads;
   readonly consumers: ActiveConsumers;
 

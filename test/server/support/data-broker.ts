@@ -18,6 +18,7 @@ import { Purgatory } from '../../../src/replication/purgatory';
 import { ReplicaManager } from '../../../src/replication/replica-manager';
 import { Counters } from '../../../src/server/counters';
 import { handlers } from '../../../src/server/handlers';
+import { LeniencyWarnings } from '../../../src/server/leniency-warnings';
 import { ClientQuotas } from '../../../src/server/quotas/client-quotas';
 import { Registry } from '../../../src/server/registry';
 import { Server } from '../../../src/server/server';
@@ -111,6 +112,7 @@ export class DataBroker {
     this.services = {
       clock,
       logger,
+      warnings: new LeniencyWarnings('log'),
       offload,
       disk: machine.disk,
       nodeId: NODE_ID,

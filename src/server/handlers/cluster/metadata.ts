@@ -85,7 +85,12 @@ export const metadata = serve({
       .then(() => createMissingTopics(creatable, context, services))
       .then((errors) => {
         const isAtOnce = isLikeKafkaJs(context) && services.settings.isLenient('new-topic-at-once');
-        if (isAtOnce) return respondWith(errors);
+        if (isAtOnce) {
+          const topic = creatable.find((name) => !errors.has(name) && !isInternalTopic(name));
+          if (topic !== undefined)
+            services.warnings.reportNewTopic(topic, context, services.logger);
+          return respondWith(errors);
+        }
         const unknown = creatable.map((name) => [name, Errors.UNKNOWN_TOPIC_OR_PARTITION] as const);
         return respondWith(new Map([...unknown, ...errors]));
       });

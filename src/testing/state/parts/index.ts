@@ -90,4 +90,6 @@ function resetActivity({ services, quorum }: TestableNode): void {
   controller: 'stays', forwardedRequests: 'stays', heartbeats: 'stays', quorum: 'stays',
   apiVersionManager: 'stays', provenance: 'stays', brokers: 'stays', controllers: 'stays',
   unsentBytes: 'stays', interceptor: 'stays',
+  // A broker gives each warning once, and not once in each test.
+  warnings: 'stays',
 }) satisfies Record<keyof Services | keyof ImageParts, keyof typeof PARTS | 'stays'>;
