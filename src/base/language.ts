@@ -32,7 +32,7 @@ export interface Language {
   formatGroupsLine(helper: IdleHelper, groupIds: readonly string[]): string;
 }
 
-const NODE: Language = {
+export const NODE: Language = {
   formatName: (name) => name,
   formatField: (parameter, field) => `${parameter}.${field}`,
   formatOptionArgument: (option, value) => `{ ${option}: ${value} }`,

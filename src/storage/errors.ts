@@ -1,5 +1,5 @@
 /** The errors that storage throws. A batch that is rejected is not an error, see `AppendResult`. */
-import { InUseError, OperatorError } from '../base/operator-error';
+import { OperatorError } from '../base/operator-error';
 import { isOutOfDescriptors } from '../base/system-error';
 
 /**
@@ -29,11 +29,6 @@ export class CorruptLogError extends OperatorError {
 /** Fetched batches do not continue at the end of the follower's log. Nothing was appended. */
 export class OffsetsOutOfOrderError extends Error {
   override readonly name = 'OffsetsOutOfOrderError';
-}
-
-/** Another process uses the log directory. */
-export class DirLockedError extends InUseError {
-  override readonly name = 'DirLockedError';
 }
 
 /** The log was truncated, closed or is no longer compacted, or the broker is stopping. */

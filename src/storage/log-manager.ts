@@ -112,7 +112,8 @@ export class LogManager {
 
   /** Locks one of the directories in the options. After `open`, it must not contain logs. */
   addDir(path: string): void {
-    const locked = LockedDir.lock(this.#context, path);
+    const setting = path === this.#options.metadataOnlyDir ? 'metadata.log.dir' : 'log.dirs';
+    const locked = LockedDir.lock(this.#context, path, setting);
     const position = ({ dir }: LockedDir) => this.#options.dirs.indexOf(dir.path);
     this.#locked = [...this.#locked, locked].sort((one, other) => position(one) - position(other));
     const { dir } = locked;

@@ -1,8 +1,9 @@
+import { DirLockedError } from '../../src/base/dir-locked-error';
 import { InvariantError } from '../../src/base/invariant';
 import { OperatorError } from '../../src/base/operator-error';
 import { ExitError, reportCrash, reportFailure } from '../../src/cli/shared/output';
 import { diskError } from '../../src/platform/disk/disk-error';
-import { CorruptLogError, DirLockedError, StorageError } from '../../src/storage/errors';
+import { CorruptLogError, StorageError } from '../../src/storage/errors';
 import { MetaPropertiesError } from '../../src/storage/log-dir/meta-properties';
 
 /** Returns what `report` prints to standard error, and its exit code. */
@@ -24,7 +25,7 @@ function capture(report: () => number): { readonly text: string; readonly exitCo
 
 test.each([
   new OperatorError('The port is taken.'),
-  new DirLockedError('The directory is in use.', 'Stop that process.'),
+  new DirLockedError('/data', 'log.dirs'),
   new MetaPropertiesError('meta.properties is corrupt.'),
   new StorageError('The disk is full.'),
   new CorruptLogError('The log is damaged.'),

@@ -178,7 +178,7 @@ describe('ottla start exits with code 2 and explains why', () => {
     const server = await place.start('--data', 'one', '--port', '0');
     await server.stop();
     expect(await errorOf('--data', 'one', '--port', '0', '--node-id', '2')).toMatch(
-      /belongs to node 1, but node.id is 2/,
+      /belongs to node 1, but node.id is 2. Use the id 1, or another directory/,
     );
   });
 

@@ -1,7 +1,9 @@
 /** All logs of a broker: opening, creating, deleting, checkpoints, failed directories, shutdown. */
+
+import { DirLockedError } from '../../src/base/dir-locked-error';
 import { diskError } from '../../src/platform/disk/disk-error';
 import type { Disk } from '../../src/platform/platform';
-import { DirLockedError, StorageError } from '../../src/storage/errors';
+import { StorageError } from '../../src/storage/errors';
 import type { Log } from '../../src/storage/log/log';
 import type { LogManager } from '../../src/storage/log-manager';
 import { fill, Host, ORDERS, OTHER_ID } from './host';

@@ -235,7 +235,7 @@ export function checkDirIdentities(
     if (properties?.nodeId !== nodeId) {
       throw new OperatorError(
         `${dir} belongs to node ${properties?.nodeId}, but node.id is ${nodeId}. ` +
-          'Change node.id, or set log.dirs to the directory of this node.',
+          `Use the id ${properties?.nodeId}, or another directory.`,
       );
     }
     if (properties.clusterId !== clusterId) {

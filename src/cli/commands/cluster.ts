@@ -6,6 +6,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { MAX_PORT } from '../../base/addresses';
+import { DirLockedError } from '../../base/dir-locked-error';
 import type { NodeId } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import { type LocalCluster, membersOf, newLocalCluster } from '../../broker/local-cluster';
@@ -96,6 +97,7 @@ export async function runCluster(options: ClusterOptions): Promise<void> {
   const dir = resolve(options.data ?? 'ottla-cluster');
   const settings = readSettings(options);
   const cluster = readCluster(dir, options) ?? (await createCluster(dir, options, platform));
+  lockUntilExit(dir, platform);
   const services = await chooseServicePorts(cluster, settings, options, platform);
 
   // The relay opens first, so that a busy port fails the command before any node runs. It keeps
@@ -118,6 +120,11 @@ export async function runCluster(options: ClusterOptions): Promise<void> {
 
   printLine(formatReadyMessage(cluster, nodes, { consoleUrl, registryUrl }, options));
   if (options['stop-at-eof']) stopAtEof(supervisor);
+}
+
+/** A second cluster would overwrite the files of the nodes, and then fail on their ports. */
+function lockUntilExit(dir: string, { disk }: Platform): void {
+  if (disk.lock(join(dir, '.lock')) === undefined) throw new DirLockedError(dir, '--data');
 }
 
 /** Returns the settings for all nodes. Flags override `--set`, which overrides `--profile`. */

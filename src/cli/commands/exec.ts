@@ -4,6 +4,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { parseArgs } from 'node:util';
 import { invariant } from '../../base/invariant';
+import { setOutputLanguage } from '../../base/language';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { nodeClientProperties } from '../../broker/plan/client-access';
 import { workerFile } from '../../broker/worker-file';
@@ -20,7 +21,13 @@ import {
   startForTests,
 } from '../exec/broker';
 import { printDuplicates } from '../exec/duplicate';
-import { BROKER_FLAGS, type FlagValues, parseFlags, resolvePaths } from '../exec/flags';
+import {
+  BROKER_FLAGS,
+  FLAG_LANGUAGE,
+  type FlagValues,
+  parseFlags,
+  resolvePaths,
+} from '../exec/flags';
 import { inheritOptions } from '../exec/merge';
 import { ExitError, FAILED, printError, reportCrash, USAGE } from '../shared/output';
 import { onStop, onStopSignal, toExitCode } from '../shared/signals';
@@ -60,7 +67,11 @@ const EXAMPLE = 'Example: ottla exec --topics orders:6 -- npm test';
  */
 export async function runExec(args: readonly string[]): Promise<void> {
   const { flags, command } = parseCommandLine(args);
-  const execBroker = await startBroker(parseFlags(flags));
+  const execBroker = await startBroker(parseFlags(flags)).catch((error: unknown) => {
+    // This error is about the user's flags. A running broker's warnings are about calls of helpers.
+    setOutputLanguage(FLAG_LANGUAGE);
+    throw error;
+  });
   const { broker, failed, context, options } = execBroker;
   if (broker.consoleUrl !== undefined) printError(`ottla: the console is at ${broker.consoleUrl}`);
   let crashExitCode = 0;

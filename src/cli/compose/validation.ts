@@ -4,8 +4,9 @@
  */
 import { existsSync } from 'node:fs';
 import { InvariantError } from '../../base/invariant';
+import { formatText, type Text } from '../../base/language';
+import { getErrorText } from '../../base/localized-error';
 import { OperatorError } from '../../base/operator-error';
-import { errorMessage } from '../../base/system-error';
 import { hasTlsListener, type NodePlan, toSettings } from '../../broker/plan/node-plan';
 import { checkSettings } from '../../broker/settings-check';
 import { findBrokerSetting } from '../../settings/broker-synonyms';
@@ -95,11 +96,14 @@ export function explainStartupError(service: Service, error: unknown): unknown {
 
 /** Wraps an error in one that names the service and the variables that the user should check. */
 export function toServiceError(service: Service, cause: unknown): OperatorError {
-  const reason = errorMessage(cause).replace(/^ottla: /, '');
-  const message = `service ${service.name}: ${appendVariableHint(reason, service)}`;
   // A script may write the very setting or file that is missing.
   const scriptNote = describeWrittenSettings(service);
-  return new OperatorError(scriptNote ? `${message} ${scriptNote}` : message, { cause });
+  const message: Text = (language) => {
+    const reason = formatText(getErrorText(cause), language).replace(/^ottla: /, '');
+    const problem = `service ${service.name}: ${appendVariableHint(reason, service)}`;
+    return scriptNote === undefined ? problem : `${problem} ${scriptNote}`;
+  };
+  return new OperatorError(message, { cause });
 }
 
 function checkTlsStoresExist(properties: Properties): void {

@@ -5,6 +5,7 @@
 import { resolve } from 'node:path';
 import { InvariantError, invariant } from '../../base/invariant';
 import { toKebabCase } from '../../base/kebab-case';
+import { type Language, NODE } from '../../base/language';
 import { MAX_INT32 } from '../../base/limits';
 import { splitList } from '../../base/split-list';
 import { listOptions, type OptionDefinition, type OptionType } from '../../testing/options/table';
@@ -31,6 +32,9 @@ const REPEATABLE_TYPES: readonly OptionType[] = ['list', 'lines', 'topics', 'use
 const AMBIGUOUS_USERS = /=.*,[^=,]*(,|$)/;
 
 export const BROKER_FLAGS = defineFlags();
+
+/** For the errors with which `ottla exec` fails to start. They name only options of the broker. */
+export const FLAG_LANGUAGE: Language = { ...NODE, formatName: (name) => `--${toKebabCase(name)}` };
 
 function defineFlags(): Record<string, Flag> {
   const flags: Record<string, Flag> = {};

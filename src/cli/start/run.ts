@@ -2,7 +2,10 @@
  * Starts the nodes that `ottla start` or `ottla exec` has planned. The cluster of `exec --nodes`
  * starts in `exec/broker.ts` instead.
  */
+import { resolve } from 'node:path';
+import { adviseDirOption } from '../../base/dir-locked-error';
 import { invariant } from '../../base/invariant';
+import type { Text } from '../../base/language';
 import { isSingleNodeCluster } from '../../broker/format/log-dirs';
 import type { KafkaNode } from '../../broker/node';
 import { withClientAccess } from '../../broker/plan/client-access';
@@ -21,7 +24,7 @@ import { prepareClientAccess, type StoredAccess } from '../client-files';
 import type { StartOptions } from '../commands/start-options';
 import { ExitError, USAGE } from '../shared/output';
 import type { Deployment } from './run-embedded';
-import type { NodeSetup } from './setup';
+import { DEFAULT_DIR, type NodeSetup } from './setup';
 
 /** These flags need all nodes of the cluster to be in this process. */
 const IN_PROCESS_FLAGS = ['memory', 'control'] as const;
@@ -37,11 +40,16 @@ const loadEmbedded = (): typeof import('./run-embedded') => require('./run-embed
  * must then exit, because an HTTP port may already be open.
  */
 export async function runNodes(
-  clusters: readonly (readonly NodeSetup[])[],
+  plannedClusters: readonly (readonly NodeSetup[])[],
   options: StartOptions,
   basePlatform: Platform,
   testOptions?: HelperOptions,
 ): Promise<Deployment> {
+  const dirOption: Text =
+    testOptions === undefined ? '--data' : (language) => language.formatName('dataDir');
+  const clusters = plannedClusters.map((setups) =>
+    setups.map((setup) => (usesDataFlag(setup, options) ? withDirOption(setup, dirOption) : setup)),
+  );
   const [firstSetup, ...otherSetups] = clusters.flat();
   invariant(firstSetup !== undefined, 'a command runs at least one node');
   // The nodes share one platform, so all of them see the variables of the first.
@@ -63,6 +71,18 @@ export async function runNodes(
   } catch (error) {
     throw setup.explainError?.(error) ?? error;
   }
+}
+
+/** Whether the node's directory comes from `--data` or its default, and not from a setting. */
+function usesDataFlag({ plan }: NodeSetup, { data = DEFAULT_DIR }: StartOptions): boolean {
+  // The nodes of a compose file each have a directory below that one.
+  return plan.dirs.some((dir) => dir.startsWith(resolve(data)));
+}
+
+/** Makes the error for a locked directory advise `option`. */
+function withDirOption(setup: NodeSetup, option: Text): NodeSetup {
+  const { explainError = (error) => error } = setup;
+  return { ...setup, explainError: (error) => explainError(adviseDirOption(error, option)) };
 }
 
 function createMemoryDisk(log: Logger): Disk {

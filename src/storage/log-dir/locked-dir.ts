@@ -1,8 +1,9 @@
 /** A log directory that this process has locked, with its checkpoints and the partitions in it. */
+
+import { DirLockedError } from '../../base/dir-locked-error';
 import { type BrokerEpoch, METADATA_TOPIC, type Uuid } from '../../base/ids';
 import type { Disk, DiskLock } from '../../platform/platform';
 import type { StorageContext } from '../context';
-import { DirLockedError } from '../errors';
 import { isTemporaryFile, type PartitionDirName, parsePartitionDir } from '../files/names';
 import type { LogOptions } from '../log/types';
 import type { LogSettings } from '../settings';
@@ -41,13 +42,13 @@ export class LockedDir {
 
   /**
    * A directory that is not formatted, corrupt or cannot be written to is offline from the
-   * beginning. Throws DirLockedError, and TooManyOpenFilesError.
+   * beginning. Throws TooManyOpenFilesError, and a DirLockedError that advises changing `setting`.
    */
-  static lock(context: StorageContext, path: string): LockedDir {
+  static lock(context: StorageContext, path: string, setting = 'log.dirs'): LockedDir {
     let dir = new LogDir(path, UNKNOWN_DIRECTORY_ID);
     try {
       dir = new LogDir(path, readDirectoryId(context.disk, path));
-      return new LockedDir(context, dir, takeLock(context, path));
+      return new LockedDir(context, dir, takeLock(context, path, setting));
     } catch (error) {
       const action = `opening ${path}`;
       const failure =
@@ -136,14 +137,9 @@ export class LockedDir {
   }
 }
 
-function takeLock({ disk, log }: StorageContext, path: string): DiskLock {
+function takeLock({ disk, log }: StorageContext, path: string, setting: string): DiskLock {
   const lock = disk.lock(`${path}/.lock`);
-  if (lock === undefined) {
-    throw new DirLockedError(
-      `The log directory ${path} is in use by another process.`,
-      'Stop that process, or set log.dirs to another directory.',
-    );
-  }
+  if (lock === undefined) throw new DirLockedError(path, setting);
   if (!lock.isEnforced) {
     log.warn(
       'log directory cannot be locked on this system, make sure that no other process uses it',

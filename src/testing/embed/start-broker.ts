@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { ANY_FREE_PORT } from '../../base/addresses';
 import { ArgumentError } from '../../base/argument-error';
+import { adviseDirOption } from '../../base/dir-locked-error';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
 import { nodeIdOf } from '../../broker/format/existing-dir';
 import { withClientAccess } from '../../broker/plan/client-access';
@@ -94,7 +95,9 @@ async function startInThisProcess(options: StartBrokerOptions): Promise<RunningB
   const setup = { plan: withClientAccess(unsecuredPlan, access), localHost: () => 'localhost' };
 
   const cluster = new EmbeddedCluster(platform, [setup], { ...toClusterOptions(options), access });
-  await cluster.start(planTopics(options.topics));
+  await cluster.start(planTopics(options.topics)).catch((error: unknown) => {
+    throw userSettings.has('log.dirs') ? error : adviseDirOption(error, 'dataDir');
+  });
   // The hosts are looked up only with an explicit `logLevel`, and not with `logFile` alone.
   if (logLevel !== 'silent') void warnOfUnknownHosts(cluster.runningNode.listeners, platform.log);
   return withHelpers(cluster, options, toRunningBroker(cluster, toClientSecurity(access)));
