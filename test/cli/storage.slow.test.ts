@@ -161,7 +161,6 @@ describe('help', () => {
   });
 
   test.each([
-    [[], /the command is missing, for example `ottla start`/],
     [['storage'], /the storage command is missing/],
     [['bogus'], /Unknown argument: bogus/],
   ])('ottla %j exits with code 2 and prints what to type', async (args, text) => {

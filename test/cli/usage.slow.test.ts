@@ -5,9 +5,6 @@ const place = new Sandbox();
 afterAll(() => place.end());
 
 test.each([
-  [['topcs'], 'Unknown argument: topcs. Did you mean topics?', 'ottla'],
-  [['topi%s'], 'Unknown argument: topi%s. Did you mean topics?', 'ottla'],
-  [['topics', 'lisst'], 'Unknown argument: topics lisst. Did you mean list?', 'ottla topics'],
   [['storage', 'random-uuid', '--storage'], 'Unknown argument: storage', 'ottla storage'],
   [['consume', 'orders', '--consumer'], 'Unknown argument: consumer', 'ottla consume'],
   [
@@ -15,10 +12,33 @@ test.each([
     'Unknown argument: registry. Did you mean --registry-port?',
     'ottla start',
   ],
-  [['unheard-of', '--bogus'], 'Unknown arguments: bogus, unheard-of', 'ottla'],
 ])('an error points to the help of a command that exists: %j', async (args, error, command) => {
   const { stderr } = await place.run(...args);
   expect(stderr).toBe(`${error}\nSee \`${command} --help\`.\n`);
+});
+
+test('ottla alone prints its help, which lists the commands', async () => {
+  const [alone, help] = await Promise.all([place.run(), place.run('--help')]);
+  expect(alone).toMatchObject({ exitCode: 0, stdout: help.stdout, stderr: '' });
+});
+
+test.each([
+  ['serve', 'Unknown argument: serve', 'ottla start'],
+  ['run', 'Unknown argument: run', 'ottla start'],
+  ['up', 'Unknown argument: up', 'ottla start'],
+  ['stop --now', 'Unknown argument: stop', 'ottla start'],
+  ['unheard-of --bogus', 'Unknown arguments: bogus, unheard-of', 'ottla start'],
+  ['--port 9092', 'ottla: the command is missing, for example `ottla start`.', 'ottla start'],
+  ['users add', 'Unknown argument: users add', 'ottla users set'],
+  ['log dir', 'Unknown argument: log dir', 'ottla log verify'],
+  ['topcs', 'Unknown argument: topcs. Did you mean topics?', 'ottla start'],
+  ['topi%s', 'Unknown argument: topi%s. Did you mean topics?', 'ottla start'],
+  ['topics lisst', 'Unknown argument: topics lisst. Did you mean list?', 'ottla topics list'],
+])('ottla %s lists the commands, and suggests one only for a typo', async (line, error, listed) => {
+  const { exitCode, stdout, stderr } = await place.run(...line.split(' '));
+  expect({ exitCode, stdout }).toEqual({ exitCode: 2, stdout: '' });
+  expect(stderr.split('\n').slice(0, 3)).toEqual([error, '', 'Commands:']);
+  expect(stderr).toContain(`\n  ${listed} `);
 });
 
 test.each([[[]], [['start', '--memory']], [['exec', '--topics', 'a']], [['topics', 'create']]])(

@@ -113,23 +113,40 @@ export async function runWithYargs(
     .alias({ help: 'h', version: 'v' })
     .detectLocale(false);
   configureErrors(parser, args);
-  await parser.parseAsync();
+  if (args.length === 0) parser.showHelp(printLine);
+  else await parser.parseAsync();
 }
 
 function configureErrors(parser: Argv, args: readonly string[]): void {
-  // When yargs suggests a command, it omits what the user typed, so the new message adds that.
-  const firstOptionIndex = args.findIndex((arg) => arg.startsWith('-'));
-  const commandWords = firstOptionIndex < 0 ? args : args.slice(0, firstOptionIndex);
-  // The message is a format string, in which % starts a placeholder.
-  const command = commandWords.join(' ').replaceAll('%', '%%');
-  parser.updateStrings({ 'Did you mean %s?': `Unknown argument: ${command}. Did you mean %s?` });
-
   parser.fail((message, error) => {
     // yargs reports some invalid options with its own error class.
     if (error && error.name !== 'YError') throw error;
-    const problem = appendSimilarOptions(message, parser);
-    throw new ExitError(USAGE, `${problem}\nSee \`${formatHelpCommand(args[0])}\`.`);
+    const problem = checkSimilarCommand(appendSimilarOptions(message, parser), parser);
+    const lines = [problem, ...listCommands(parser), `See \`${formatHelpCommand(args[0])}\`.`];
+    throw new ExitError(USAGE, lines.join('\n'));
   });
+}
+
+/**
+ * Keeps a command that yargs suggests only if the user has misspelled it. yargs allows three edits,
+ * so it would suggest `start` for `stop`. It also omits what the user typed, which this adds.
+ */
+function checkSimilarCommand(message: string, { parsed }: Argv): string {
+  const suggestion = /^Did you mean (.*)\?$/.exec(message)?.[1];
+  if (suggestion === undefined || parsed === false) return message;
+  const words = parsed.argv._.map(String);
+  const problem = `Unknown argument: ${words.join(' ')}`;
+  return words.some((word) => isTypo(word, suggestion)) ? `${problem}. ${message}` : problem;
+}
+
+/** Returns the list from the help of the current command, or nothing if it has no subcommands. */
+function listCommands(parser: Argv): string[] {
+  let paragraphs: string[] = [];
+  parser.showHelp((help) => {
+    paragraphs = help.split('\n\n');
+  });
+  const list = paragraphs.find((paragraph) => paragraph.startsWith('Commands:'));
+  return list === undefined ? [] : ['', list, ''];
 }
 
 /** Adds suggestions to a message about unknown options. yargs suggests only commands. */
