@@ -10,7 +10,9 @@ import { PRODUCE } from '../../src/cli/admin/produce';
 import type { RegistryArgs } from '../../src/cli/admin/registry';
 import { runAdmin } from '../../src/cli/admin/run';
 import { SCHEMAS } from '../../src/cli/admin/schemas';
+import { WorkerLostError } from '../../src/platform/workers/worker-lost-error';
 import { ApiError, Errors } from '../../src/protocol/errors';
+import { schemaTask } from '../../src/tools/schemas/schema-worker';
 import { register } from '../tools/console/schemas-support';
 import { Sandbox } from './command';
 
@@ -266,4 +268,18 @@ test('control characters in the error of a broker are escaped', async () => {
   const error = new ApiError(Errors.INVALID_REQUEST, '\x1b[2J');
   const command = { ...SCHEMAS.list, run: () => Promise.reject(error) };
   expect((await run(command, {})).errors).toBe('ottla: \\x1b[2J.');
+});
+
+test('produce and consume say so if the worker process hangs', async () => {
+  const error = new WorkerLostError('the worker process did not respond');
+  const spy = jest.spyOn(schemaTask, 'work').mockImplementation(() => {
+    throw error;
+  });
+  const expected = failure(1, /^ottla: .*the worker process did not respond\.$/);
+  try {
+    expect(await run(PRODUCE, { topic: 'orders', schema: true }, FIRST)).toMatchObject(expected);
+    expect(await run(CONSUME, { topic: 'orders' })).toMatchObject(expected);
+  } finally {
+    spy.mockRestore();
+  }
 });

@@ -56,8 +56,11 @@ export function toHttpError(error: unknown): HttpError | undefined {
     if (error.failure === 'unsupported') return new HttpError(409, formatMessage(error));
     return new HttpError(503, formatMessage(error, TRY_AGAIN));
   }
-  // The broker terminates its workers when it stops, even during a search.
-  if (asError(error).name === 'AbortError' || error instanceof WorkerLostError) {
+  // A worker can hang, and the broker terminates its workers when it stops, even during a search.
+  if (error instanceof WorkerLostError) {
+    return new HttpError(503, `The request was stopped: ${error.message}.`);
+  }
+  if (asError(error).name === 'AbortError') {
     return new HttpError(503, `The request was stopped. ${TRY_AGAIN}`);
   }
   if (error instanceof NotFoundError) return new HttpError(404, formatMessage(error));

@@ -9,7 +9,8 @@ import { sumBy } from '../../base/sum';
 import type { ValueType } from '../../base/value-types';
 import type { Offload } from '../../platform/platform';
 import { maxRecordMemoryBytes } from '../../platform/process/memory-limit';
-import { type KnownSchema, type RegistryClient, RegistryError } from './client';
+import { WorkerLostError } from '../../platform/workers/worker-lost-error';
+import { type KnownSchema, type RegistryClient, RegistryError, RegistryFailure } from './client';
 import { measureSource, SchemaError, type SchemaSource } from './formats/format';
 import type { Decoded, Sample } from './formats/jobs';
 import { type Frame, prependSchemaId, type SchemaId } from './frame';
@@ -47,7 +48,10 @@ interface DecodeProgress {
   abortResult?: Decoded;
 }
 
-/** Decodes and encodes records. It caches the schema of each id for decoding. */
+/**
+ * Decodes and encodes records. It caches the schema of each id for decoding. All methods reject
+ * with a RegistryFailure if the worker process hangs or cannot start.
+ */
 export class RecordCodec {
   readonly #worker: SchemaWorker;
   readonly #cache = new Map<SchemaId, KnownSchema>();
@@ -94,14 +98,17 @@ export class RecordCodec {
    */
   async encode(choice: SchemaChoice, jsonTexts: readonly string[]): Promise<Buffer[]> {
     const { id, source } = await this.#fetchChosenSchema(choice);
-    const payloads = await this.#worker.encode(source, jsonTexts, choice.message);
+    const payloads = await explainLostWorker(
+      'Encoding',
+      this.#worker.encode(source, jsonTexts, choice.message),
+    );
     return payloads.map((payload) => prependSchemaId(id, payload));
   }
 
   /** Creates a value for a user to edit. Rejects if the schema is missing or invalid. */
   async sample(choice: SchemaChoice): Promise<Sample> {
     const { source } = await this.#fetchChosenSchema(choice);
-    return this.#worker.sample(source, choice.message);
+    return explainLostWorker('Creating a sample', this.#worker.sample(source, choice.message));
   }
 
   /** Empties the cache. Call it when ids may have new meanings, as after importing schemas. */
@@ -121,7 +128,8 @@ export class RecordCodec {
     const internType = createTypeInterner();
     try {
       while (results.length < payloads.length && progress.abortResult === undefined) {
-        const batchResults = await this.#worker.decode(source, payloads, results.length);
+        const job = this.#worker.decode(source, payloads, results.length);
+        const batchResults = await explainLostWorker(`Decoding with the schema ${id}`, job);
         for (const result of batchResults) {
           results.push('type' in result ? { ...result, type: internType(result.type) } : result);
           if ('json' in result) progress.remainingJsonLength -= result.json.length;
@@ -188,6 +196,16 @@ export class RecordCodec {
 export function explainMissingSchema(id: SchemaId, error: OperatorError): NoSchema {
   const isUnknown = error instanceof RegistryError && error.code === SCHEMA_NOT_FOUND;
   return { problem: isUnknown ? `The registry has no schema with the id ${id}.` : error.message };
+}
+
+/** The callers of the codec would take a WorkerLostError for a bug. */
+async function explainLostWorker<Result>(action: string, job: Promise<Result>): Promise<Result> {
+  try {
+    return await job;
+  } catch (cause) {
+    if (!(cause instanceof WorkerLostError)) throw cause;
+    throw new RegistryFailure(`${action} failed: ${cause.message}.`, { cause });
+  }
 }
 
 function computeJsonBudget(frames: readonly Frame[]): number {

@@ -151,9 +151,10 @@ function translateWorkerError(error: unknown, source: SchemaSource): unknown {
   if (error instanceof WorkerTimeoutError) {
     return new SchemaError(`The schema is too complex: ${error.message}.${hint}`);
   }
-  // Whatever has ended the process, this assumes that it ran out of memory.
+  // A signal does not say whether the system has sent it for lack of memory, or a user.
   if (error instanceof WorkerCrashError) {
-    return new SchemaError(`The schema is too complex: it needs too much memory.${hint}`);
+    const causes = 'The schema is too complex and needs too much memory, or its process was killed';
+    return new SchemaError(`${causes}: ${error.message}.${hint}`);
   }
   return error;
 }

@@ -9,6 +9,8 @@ import {
   type TestHelpers,
 } from '../../../src';
 import { postLocally } from '../../../src/platform/network/local-post';
+import { WorkerCrashError, WorkerLostError } from '../../../src/platform/workers/worker-lost-error';
+import { schemaTask } from '../../../src/tools/schemas/schema-worker';
 import '../../../src/testing/runners/jest/matchers';
 import { LONG_TIMEOUT, ONCE } from './support';
 
@@ -314,4 +316,30 @@ test('a large number keeps its digits', async () => {
   await local.registerSchema('ids-value', '"long"');
   await local.produce('ids', [{ value: 2 ** 62 }], { schema: true });
   expect(await local.messages('ids', { where: { value: 2n ** 62n } })).toHaveLength(1);
+});
+
+describe.each([
+  ['hangs', new WorkerLostError('the worker process did not respond for 10 seconds')],
+  ['is killed', new WorkerCrashError('the worker process exited with SIGKILL')],
+])('if the worker process %s', (_what, error) => {
+  // In these tests the task runs in this process, so its error stands for that of the worker.
+  beforeEach(() => {
+    jest.spyOn(schemaTask, 'work').mockImplementation(() => {
+      throw error;
+    });
+  });
+  afterEach(() => jest.restoreAllMocks());
+
+  const calls: Record<string, (broker: TestHelpers) => Promise<unknown>> = {
+    produce: (broker) => broker.produce('orders', [{ value: order }], { schema: true }),
+    messages: (broker) => broker.messages('orders', { as: 'json' }),
+  };
+
+  test.each(Object.entries(calls))('%s says so, and reports no bug', async (_name, call) => {
+    const message = expect.stringContaining(error.message);
+    await expect(call(local)).rejects.toMatchObject({ name: 'OperatorError', message });
+    const remote = await remoteOf(local);
+    await expect(call(remote)).rejects.toThrow(error.message);
+    await expect(call(remote)).rejects.not.toThrow('bug');
+  });
 });
