@@ -179,6 +179,7 @@ module.exports = {
   'docs/guides/schema-registry.md': 'examples registry-serializers',
   'docs/guides/security.md': 'examples packages',
   'docs/guides/tour.md': 'tour',
+  'docs/reference/python.md': 'packages',
   'docs/reference/test-helpers.md': 'examples',
   LICENSE: 'lint',
   NOTICE: 'lint',

@@ -89,6 +89,35 @@ const guidesWithSecurity: Case = {
     }),
 };
 
+/** Each version reads its own tables of pyproject.toml, and ignores the others silently. */
+const PYTEST_VERSIONS = ['7.4.4', '8.4.2', '9.2.0'];
+const READS_OPTIONS = `
+def test(kafka):
+    kafka.produce("orders", value="a", partition=5)
+    assert kafka.messages("invoices") == []
+`;
+
+const documentedPyproject = (version: string): Case => ({
+  name: `pytest ${version} reads the pyproject.toml of the reference`,
+  run: () =>
+    inProject(undefined, async (project) => {
+      const dir = cacheDir(`pytest-${version}`);
+      const install = [...PIP, 'install', '--target', dir, `pytest==${version}`];
+      const problem = await installOnce(`pytest ${version}`, dir, async () => {
+        await runOrThrow('python3', install, SLOW);
+      });
+      equal(problem, undefined);
+      const [options] = findCodeBlocks('docs/reference/python.md', 'ottla_topics = [');
+      writeFileSync(join(project.dir, 'pyproject.toml'), options);
+      writeFileSync(join(project.dir, 'test_options.py'), READS_OPTIONS);
+      // The other plugins of the environment need a new pytest.
+      const env = { PYTHONPATH: dir, PYTEST_DISABLE_PLUGIN_AUTOLOAD: '1' };
+      const pytest = ['-m', 'pytest', '-p', 'pytest_ottla'];
+      const { stdout } = await project.runOrThrow(await python(), pytest, { env });
+      match(stdout, RegExp(`pytest-${version}.*1 passed`, 's'));
+    }),
+});
+
 export const parts = [
   part(
     missingPython,
@@ -109,6 +138,7 @@ export const parts = [
     },
     guidesWithService,
     guidesWithSecurity,
+    ...PYTEST_VERSIONS.map((version) => long(documentedPyproject(version))),
     ownTests('the helpers for Python pass their tests and the scenarios', 'helpers', 'scenarios'),
     ownTests('a broker of Python starts, fails and ends as it should', 'process'),
     long(ownTests('the plugin for pytest works in projects, with xdist and under exec', 'plugin')),
