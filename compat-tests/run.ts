@@ -156,7 +156,8 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
                 ottla.zero.copy.min.bytes=1
 
 The suite kafkajs has these options, and librdkafka has --only and --write-docs:
-  --checkout    a clone of kafkajs; by default, one is created in the cache directory
+  --checkout    a clone of kafkajs; by default, one is created in the cache directory.
+                One of its tests needs DNS in either case
   --oauth       runs the tests of OAUTHBEARER instead of all others
   --write-docs  writes the results into docs/reference/compatibility.md`;
 
