@@ -11,7 +11,7 @@ import type { Logger } from '../../platform/platform';
 import { REGISTRY_PORT } from '../../settings/http-port';
 import { extractStartFlags, readRedpandaNode, splitRpkArgs } from '../container/redpanda/settings';
 import { isRegistry } from '../container/registry/settings';
-import { translate } from '../container/translate';
+import { namesKafkaListeners, translate } from '../container/translate';
 import { readProperties } from '../shared/properties-file';
 import { parseSettingPairs, splitOption } from '../shared/values';
 import type { Service } from './file';
@@ -20,7 +20,7 @@ import { type Call, findCalls } from './shell';
 import { UNKNOWN } from './shell-words';
 import { checkIdentity, checkUnsetReferences, withServiceContext } from './validation';
 import type { Variables } from './variables';
-import { IMAGE_ADVICE } from './written-settings';
+import { IMAGE_ADVICE, listServerArgs } from './written-settings';
 
 /** A broker or controller, as the compose file describes it. */
 export interface ComposeNode {
@@ -36,6 +36,8 @@ export interface ComposeNode {
   readonly peers: readonly string[];
   /** The ports in the container on which it serves the schema registry. */
   readonly registryPorts: readonly number[];
+  /** The properties file that the command names, if no mount has it. */
+  readonly missingFile?: string | undefined;
   /** Warnings for the user, in complete sentences. */
   readonly notes: readonly string[];
 }
@@ -86,6 +88,14 @@ export function readNode(service: Service, variableOverrides: Variables, log: Lo
     if (redpandaFlags !== undefined) return readRedpandaService(service, redpandaFlags);
     return readKafkaService(service, variableOverrides, log);
   });
+}
+
+/** Whether a variable, flag or mounted file names listeners. Call `readNode` first. */
+export function namesListeners(service: Service, variables: Variables): boolean {
+  const flags = findRedpandaFlags(service);
+  if (flags === undefined) return namesKafkaListeners(readContainer(service, variables).container);
+  const locate = (path: string) => findHostPath(service.mounts, path);
+  return readRedpandaNode(flags, { variables, locate }).namesListeners;
 }
 
 /** Groups the nodes. Two belong together if one names the other, or both name the same peer. */
@@ -183,6 +193,20 @@ function readKafkaService(
   log: Logger,
 ): ComposeNode {
   const referenceNotes = checkUnsetReferences(service);
+  const { container, missingFile, commandNotes } = readContainer(service, variableOverrides);
+  const translation = translate(container, log);
+  checkIdentity(toSettings(translation.plan));
+
+  const plan = withoutSettings(translation.plan, DIR_SETTINGS);
+  const peers = listPeers(service, plan, translation.zookeeper);
+  const registryPorts = splitList(plan.settings.get(REGISTRY_PORT)).map(Number);
+  const notes = [...referenceNotes, ...commandNotes];
+  const { variables } = container;
+  return { service, variables, plan, peers, registryPorts, missingFile, notes };
+}
+
+/** Collects the sources of a Kafka node's settings. */
+function readContainer(service: Service, variableOverrides: Variables) {
   const calls = findCalls(service, service.command);
   // A server runs until the container stops, so earlier matches count as setup scripts.
   const startCall = calls.filter(({ program }) => START_PROGRAM.test(program)).at(-1);
@@ -197,21 +221,16 @@ function readKafkaService(
 
   const locate = (path: string) =>
     findHostPath(service.mounts, posix.resolve(service.workingDir, path));
-  const serverArgs = startCall?.program === 'kafka-server-start' ? startCall.args : [];
-  const [propertiesPath, ...flags] = serverArgs;
+  const [propertiesPath, ...flags] = listServerArgs(startCall);
   const hostPath = propertiesPath === undefined ? undefined : locate(propertiesPath);
   // A properties file that exists only in the image cannot be read, so it adds no settings.
   const file = hostPath && existsSync(hostPath) ? readProperties(hostPath) : undefined;
   const overrides = separateUnknownValues(findOverrides(flags, calls));
-
-  const translation = translate({ variables, locate, file, overrides: overrides.knownValues }, log);
-  checkIdentity(toSettings(translation.plan));
-
-  const plan = withoutSettings(translation.plan, DIR_SETTINGS);
-  const peers = listPeers(service, plan, translation.zookeeper);
-  const registryPorts = splitList(plan.settings.get(REGISTRY_PORT)).map(Number);
-  const notes = [...referenceNotes, ...exported.notes, ...overrides.notes];
-  return { service, variables, plan, peers, registryPorts, notes };
+  return {
+    container: { variables, locate, file, overrides: overrides.knownValues },
+    missingFile: file === undefined ? propertiesPath : undefined,
+    commandNotes: [...exported.notes, ...overrides.notes],
+  };
 }
 
 function findKafkaExports(startCall: Call | undefined): Map<string, string> {

@@ -22,7 +22,7 @@ import { placeRegistries } from './registries';
 import { checkScripts } from './script-checks';
 import { findCreatedTopics, type ServiceTopics } from './topics';
 import type { Variables } from './variables';
-import { describeWrittenSettings } from './written-settings';
+import { describeWrittenSettings, findWrittenSettings } from './written-settings';
 
 export interface ComposeCluster {
   /** The brokers come first. The first one creates the topics of the cluster. */
@@ -84,7 +84,7 @@ export async function readCompose(
 
   // Such a service may prepare a broker's files, or be a broker that ottla does not recognize.
   const scriptNotes = otherServices.filter(hasKafkaImage).flatMap((service) => {
-    const note = describeWrittenSettings(service);
+    const note = describeWrittenSettings(findWrittenSettings(service));
     return note === undefined ? [] : [{ service, notes: [note] }];
   });
   const reports = [...nodes, ...registryNotes, ...scriptNotes, ...serviceTopics];

@@ -1,92 +1,82 @@
 /**
- * Decides what happens if scripts give a broker settings that ottla cannot read. If the listeners
- * are known anyway, the broker starts with a warning. Otherwise it would get a listener without
- * authentication on the default port, so ottla stops.
+ * Decides what happens if scripts may give a broker settings that ottla cannot read. Without
+ * listeners, the broker gets one without authentication on the default port. So ottla then stops if
+ * it knows of such settings, and warns of any other script. With listeners, it only ever warns.
  */
+import { posix } from 'node:path';
 import { OperatorError } from '../../base/operator-error';
-import type { ComposeNode } from './brokers';
+import { type ComposeNode, namesListeners } from './brokers';
 import type { Service } from './file';
 import { type Call, findCalls } from './shell';
 import { UNKNOWN } from './shell-words';
-import { describeWrittenSettings, findWrittenSettings, IMAGE_ADVICE } from './written-settings';
+import {
+  describeWrittenSettings,
+  findSharedSettings,
+  findWrittenSettings,
+  IMAGE_ADVICE,
+  isImageFile,
+  listCommands,
+  listServerArgs,
+} from './written-settings';
 
-/** The variables that name listeners: Kafka's, those of wurstmeister/kafka, and Redpanda's. */
-const LISTENER_VARIABLES = [
-  /^KAFKA_(CFG_)?(ADVERTISED_)?LISTENERS$/,
-  /^(KAFKA_ADVERTISED_HOST_NAME|HOSTNAME_COMMAND)$/,
-  /^REDPANDA_(ADVERTISE_)?KAFKA_ADDRESS$/,
-];
-/** Matches the value of an `--override` that names listeners, and Redpanda's flags for them. */
-const LISTENER_ARGUMENT = /^(--override=)?(advertised\.)?listeners=|--(advertise-)?kafka-addr/;
-const SERVER_PROGRAM = /^(kafka-server-start|rpk|redpanda|start|entrypoint)\b/;
 /** Matches the options of `set` that export all later assignments. */
 const EXPORT_ALL_OPTION = /^(-[a-z]*a[a-z]*|allexport)$/;
-/** Matches an argument of `export` that only a running shell knows, such as `$(cat .env)`. */
-const COMPUTED_EXPORT = /^["']?[$`]|^["']KAFKA_/;
-const QUOTED_EXPORT = /\bexport KAFKA_\w*LISTENERS=/;
 
 /**
- * Returns a note for each script that gives the node settings that ottla cannot read. Throws an
- * OperatorError that names the service if there is such a script, and the listeners are unknown.
- * `otherServices` are those that run no broker.
+ * Returns notes about the settings that ottla may have missed. Throws an OperatorError that names
+ * the service if the listeners may be among them. `otherServices` are those that run no broker.
  */
 export function checkScripts(node: ComposeNode, otherServices: readonly Service[]): string[] {
   const { service } = node;
-  const calls = findCalls(service, service.command);
-  const dependencies = otherServices.filter(({ name }) => service.dependsOn.includes(name));
-  const notes = [
-    describeWrittenSettings(service),
-    ...dependencies.map(describeSharedSettings),
-    calls.some(hasComputedSettings)
-      ? `ottla does not see all settings that its command passes to the broker. ${IMAGE_ADVICE}`
-      : undefined,
-  ].filter((note) => note !== undefined);
-  if (namesListeners(node, calls)) return notes;
-
-  const problem = calls.some(setsListeners)
-    ? `ottla does not see the listeners that its command sets. ${IMAGE_ADVICE}`
-    : notes[0];
-  if (problem === undefined) return [];
-  throw new OperatorError(
-    `service ${service.name}: its environment names no listeners, and ${problem}`,
+  // Another service can pass settings to the broker only in a volume.
+  const initServices = otherServices.filter(
+    ({ name, mounts }) => service.dependsOn.includes(name) && mounts.length > 0,
   );
+  const sharedFiles = initServices.flatMap(findSharedSettings);
+  const writtenFiles = [...findWrittenSettings(service), ...sharedFiles];
+  const problem = describeMissingFile(node) ?? describeWrittenSettings(writtenFiles);
+
+  if (namesListeners(withoutFiles(service, writtenFiles), node.variables)) {
+    if (problem !== undefined) return [problem];
+    if (!findCalls(service, service.command).some(hasComputedSettings)) return [];
+    return [`ottla does not see all settings that its command passes on. ${IMAGE_ADVICE}`];
+  }
+
+  const reason = 'its environment names no listeners, and';
+  if (problem !== undefined) {
+    throw new OperatorError(`service ${service.name}: ${reason} ${problem}`);
+  }
+  if (![service, ...initServices].some(runsScript)) return [];
+  return [`${reason} ottla cannot tell whether a script sets them. ${IMAGE_ADVICE}`];
 }
 
-/** Another service can pass settings to the broker only in a volume. */
-function describeSharedSettings(service: Service): string | undefined {
-  const sharedFiles = findWrittenSettings(service).filter((path) =>
-    service.mounts.some(({ target }) => path.startsWith(`${target}/`)),
+/** ottla's defaults take the place of an image's own file, but of no other. */
+function describeMissingFile({ missingFile }: ComposeNode): string | undefined {
+  if (missingFile === undefined || isImageFile(missingFile)) return undefined;
+  const path = missingFile.replaceAll(UNKNOWN, '…');
+  return `ottla cannot find its settings file ${path} in a mount. ${IMAGE_ADVICE}`;
+}
+
+/** Hides the files, because their listeners may no longer hold once a script has written them. */
+function withoutFiles(service: Service, paths: readonly string[]): Service {
+  const emptyMounts = paths.map((path) => ({
+    target: posix.resolve(service.workingDir, path),
+    resolveSource: () => undefined,
+  }));
+  return { ...service, mounts: [...service.mounts, ...emptyMounts] };
+}
+
+/** A command that is not a script is its own first call. */
+function runsScript(service: Service): boolean {
+  return listCommands(service).some(
+    (command) => findCalls(service, command)[0]?.path !== command[0],
   );
-  return describeWrittenSettings(service, sharedFiles);
-}
-
-/** Flags count like the environment, because they override whatever a script writes. */
-function namesListeners({ variables }: ComposeNode, calls: readonly Call[]): boolean {
-  const hasVariable = Object.entries(variables).some(
-    ([name, value]) => isListenerVariable(name) && value?.trim(),
-  );
-  return hasVariable || calls.flatMap(listListenerArguments).some((arg) => !arg.includes(UNKNOWN));
-}
-
-function setsListeners(call: Call): boolean {
-  const exportsListeners = Object.keys(call.exported).some(isListenerVariable);
-  return exportsListeners || listListenerArguments(call).length > 0;
-}
-
-function isListenerVariable(name: string): boolean {
-  return LISTENER_VARIABLES.some((pattern) => pattern.test(name));
-}
-
-function listListenerArguments({ program, args }: Call): string[] {
-  if (!SERVER_PROGRAM.test(program)) return [];
-  return args.filter((arg) => LISTENER_ARGUMENT.test(arg));
 }
 
 /** Whether the call passes on settings of which ottla does not even know the names. */
-function hasComputedSettings({ program, args, exported }: Call): boolean {
-  if (Object.keys(exported).some((name) => COMPUTED_EXPORT.test(name))) return true;
-  if (program === 'set') return args.some((arg) => EXPORT_ALL_OPTION.test(arg));
-  // The first argument is the properties file.
-  if (program === 'kafka-server-start') return args.slice(1).includes(UNKNOWN);
-  return args.some((arg) => QUOTED_EXPORT.test(arg));
+function hasComputedSettings(call: Call): boolean {
+  // For `export $(cat .env)`, the source text takes the place of the name.
+  if (Object.keys(call.exported).some((name) => /\W/.test(name))) return true;
+  if (call.program === 'set') return call.args.some((arg) => EXPORT_ALL_OPTION.test(arg));
+  return listServerArgs(call).includes(UNKNOWN);
 }

@@ -95,6 +95,8 @@ const ARITHMETIC_ASSIGNMENT = /\+\+|--|(?<![=!])=(?!=)/;
 const TOPIC_CREATION = /(\s--create|topic create)\b/;
 /** Matches what separates the words in the source of `$(…)`. */
 const SUBSTITUTION_PUNCTUATION = /[\s\\()`"]+/g;
+/** Captures the target of a redirection in text, which may run as a script later. */
+const QUOTED_REDIRECT = /(?<![-=])>\s*["']?([^\s"';&|>)`]+)/g;
 
 // These limits stop the evaluation of endless recursion, and of huge loops or files.
 const MAX_DEPTH = 30;
@@ -107,12 +109,8 @@ export function findCalls(service: Service, command: readonly string[]): readonl
   return evaluate(service, command).calls;
 }
 
-/** Returns the files into which the scripts of `command` redirect output, in any branch. */
-export function findRedirectTargets(service: Service, command: readonly string[]): string[] {
-  return evaluate(service, command).redirectTargets;
-}
-
-function evaluate(service: Service, command: readonly string[]): CallCollector {
+/** Returns the calls of `command`, and the files into which it redirects output in any branch. */
+export function evaluate(service: Service, command: readonly string[]): CallCollector {
   const scope: Scope = {
     conditions: [],
     values: new Map(Object.entries(service.variables).map(([name, value = '']) => [name, [value]])),
@@ -155,17 +153,17 @@ class CallCollector {
     const [path, ...args] = words;
     if (path === undefined) return;
 
-    const program = toProgramName(path);
+    const fileName = posix.basename(path);
     const functionBody = scope.functions.get(path);
     if (scope.depth > MAX_DEPTH) {
       this.#record(path, args, scope);
     } else if (functionBody !== undefined) {
       this.#visitFunctionBody(functionBody, enterCall(scope, words));
-    } else if (WRAPPERS.has(program)) {
+    } else if (WRAPPERS.has(fileName) && !isSourced) {
       this.#visitWrapper(args, scope);
     } else if (path === 'source' || path === '.') {
       this.visitCall(args, scope, { isSourced: true });
-    } else if (SHELLS.has(program)) {
+    } else if (SHELLS.has(fileName)) {
       this.#visitShell(path, args, scope);
     } else {
       const script = this.#readMountedScript(path);
@@ -229,17 +227,13 @@ class CallCollector {
     // Like a shell, stop at the first syntax error.
     const syntaxError = errors?.[0];
     const statements = commands.filter(({ end }) => end < (syntaxError?.pos ?? Infinity));
-    const scriptScope = isSourced ? scope : forkScope(scope);
-    const keywords = isSourced ? ['return'] : JUMP_KEYWORDS;
-    this.#catchJumps(keywords, () => this.#visitStatements(statements, scriptScope));
+    if (isSourced) this.#catchJumps(['return'], () => this.#visitStatements(statements, scope));
+    else this.#catchJumps(JUMP_KEYWORDS, () => this.#visitStatements(statements, forkScope(scope)));
 
     if (syntaxError !== undefined) {
       const unparsedText = text.slice(statements.at(-1)?.end);
       this.#record(UNKNOWN, [unparsedText], scope);
     }
-    // Redirections are not evaluated. A variable in a path has its value at the end of the script.
-    const targets = statements.flatMap(listOutputWords);
-    this.redirectTargets.push(...targets.flatMap((word) => expandWord(word, scriptScope)));
   }
 
   /** Returns the calls that the statements add, or none once MAX_STEPS ends the evaluation. */
@@ -408,10 +402,16 @@ class CallCollector {
   }
 
   #visitSubstitutions(node: Bash.SyntaxNode, scope: Scope): void {
+    if (node.type === 'Redirect' && node.target !== undefined && node.operator.includes('>')) {
+      this.redirectTargets.push(...expandWord(node.target, scope));
+    }
+    if (node.type === 'HereDoc') this.#recordQuotedRedirects(node.body.text);
+
     if (node.type === 'ProcessSubstitution') {
       if (scope.depth >= MAX_DEPTH) this.#record(UNKNOWN, [], scope);
       else this.#visitStatements(node.script?.commands ?? [], enterBlock(forkScope(scope)));
     } else if (node.type === 'CommandExpansion') {
+      this.#recordQuotedRedirects(node.text);
       if (!TOPIC_CREATION.test(node.text)) return;
       // Commands in `$(…)` are not evaluated, so the user needs a warning about this topic.
       this.#record(UNKNOWN, [node.text.replace(SUBSTITUTION_PUNCTUATION, ' ')], scope);
@@ -420,12 +420,17 @@ class CallCollector {
     }
   }
 
+  #recordQuotedRedirects(text: string): void {
+    for (const [, path = ''] of text.matchAll(QUOTED_REDIRECT)) this.redirectTargets.push(path);
+  }
+
   /** Adds a call to the result, and tracks how a `cd` or a jump affects the calls after it. */
   #record(path: string, args: readonly string[], scope: Scope): void {
     const program = toProgramName(path);
     const jumpConditions = this.#pendingJumps.flatMap((jump) => jump.conditions);
     const conditions = [...scope.conditions, ...jumpConditions];
     this.#calls.push({ program, path, args, exported: collectExports(scope), conditions });
+    for (const arg of args) this.#recordQuotedRedirects(arg);
 
     if (program === 'cd' || program === 'pushd') this.#hasChangedDir = true;
     if (JUMP_KEYWORDS.includes(program)) this.#recordJump(program, args, scope);
@@ -469,16 +474,6 @@ function readShellScript(path: string): string | undefined {
     if (systemErrorCode(error) === undefined) throw error;
     return undefined;
   }
-}
-
-/** Searches the syntax tree for the words that follow `>`, `>>` and the like. */
-function listOutputWords(node: Bash.SyntaxNode): Bash.Word[] {
-  if (node.type === 'Redirect') {
-    return node.target !== undefined && node.operator.includes('>') ? [node.target] : [];
-  }
-  const words: Bash.Word[] = [];
-  forEachChild(node, (child) => void words.push(...listOutputWords(child)));
-  return words;
 }
 
 function toProgramName(path: string): string {

@@ -319,7 +319,9 @@ function isHarmless({ program, args }: Call): boolean {
 }
 
 function describeSkippedCall({ program, path, args }: Call): string {
-  if (path.includes(UNKNOWN)) return 'ottla does not understand a part of its command.';
+  if (path.includes(UNKNOWN)) {
+    return `ottla does not understand a part of its command. ${IMAGE_ADVICE}`;
+  }
   if (program === 'rpk') return `ottla does not run its rpk ${formatRpkSubcommand(args)}.`;
 
   if (IMAGE_PROGRAMS.has(program)) return `ottla does not run its ${program}. ${IMAGE_ADVICE}`;
@@ -328,7 +330,7 @@ function describeSkippedCall({ program, path, args }: Call): string {
   if (program.startsWith('kafka-') || !isScript) return `ottla does not run its ${program}.`;
   return (
     `ottla cannot read its script ${path}, and creates no topics for it. It reads only mounted ` +
-    'shell scripts, and after cd only those with an absolute path. Use --topics.'
+    `shell scripts, and after cd only those with an absolute path. Use --topics. ${IMAGE_ADVICE}`
   );
 }
 

@@ -16,7 +16,7 @@ import { type Properties, Settings } from '../../settings/settings';
 import { STORE_LOCATION } from '../container/tls';
 import { translateVariables } from '../container/variables';
 import type { Service } from './file';
-import { describeWrittenSettings } from './written-settings';
+import { describeWrittenSettings, findWrittenSettings } from './written-settings';
 
 /** If these are too high, only transactions, share groups or new topics fail. */
 const NONESSENTIAL_REPLICATION_SETTINGS = [
@@ -97,7 +97,7 @@ export function explainStartupError(service: Service, error: unknown): unknown {
 /** Wraps an error in one that names the service and the variables that the user should check. */
 export function toServiceError(service: Service, cause: unknown): OperatorError {
   // A script may write the very setting or file that is missing.
-  const scriptNote = describeWrittenSettings(service);
+  const scriptNote = describeWrittenSettings(findWrittenSettings(service));
   const message: Text = (language) => {
     const reason = formatText(getErrorText(cause), language).replace(/^ottla: /, '');
     const problem = `service ${service.name}: ${appendVariableHint(reason, service)}`;

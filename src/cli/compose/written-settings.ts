@@ -7,29 +7,18 @@ import { posix } from 'node:path';
 import { INIT_SCRIPTS_DIR } from '../container/scripts';
 import type { Service } from './file';
 import { findHostPath } from './mounts';
-import { type Call, findCalls, findRedirectTargets } from './shell';
+import { type Call, evaluate, findCalls } from './shell';
 import { UNKNOWN } from './shell-words';
 
 /** The advice for a script whose effect ottla cannot reproduce. */
 export const IMAGE_ADVICE =
   'To run such a script, use the image for this file: see docs/guides/containers.md.';
-/** A `sed` that was written for Kafka's own file would change nothing, and would not fail. */
-const SED_ADVICE =
-  "The image's server.properties has only comments, so append a setting instead of replacing it.";
 
 /** The images read settings from files with these names, even if no command mentions them. */
-const SETTINGS_FILE_NAMES = [
-  'server.properties',
-  'kafka_jaas.conf',
-  'redpanda.yaml',
-  '.bootstrap.yaml',
-];
-/** Matches the files of Confluent's image. Elsewhere, a `kafka.properties` is for clients. */
-const CONFLUENT_FILE = /^\/etc\/(kafka\/kafka\.properties|confluent\/docker\/bash-config)$/;
-/** Matches the directories in which the images keep their settings. */
-const SETTINGS_DIR = /(^|\/)(config|kraft|etc\/kafka|etc\/redpanda)\/?$/;
-/** Matches the end of a source of `cp` that stands for the content of a directory. */
-const DIR_CONTENT = /\/(\.|\*|\*\.properties)$/;
+const SETTINGS_NAMES = `server.properties kafka.properties broker.properties controller.properties
+  kafka_jaas.conf bash-config redpanda.yaml .bootstrap.yaml`.split(/\s+/);
+/** Matches the directories in which the images keep those files. */
+const SETTINGS_DIR = /(^|\/)(config|kraft|etc\/(kafka|redpanda|confluent\/docker))$/;
 const JAAS_OPTION = /-Djava\.security\.auth\.login\.config=(\S+)/;
 
 const COPY_PROGRAMS = new Set(['cp', 'mv', 'ln', 'install']);
@@ -37,40 +26,45 @@ const EDIT_PROGRAMS = new Set(['sed', 'perl']);
 const IN_PLACE_OPTION = /^(-[a-zA-Z]*i|--in-place)/;
 /** These programs write to the files in their arguments. */
 const OUTPUT_PROGRAMS = new Set(['tee', 'curl', 'wget']);
-/** Captures the target of a redirection in a command that is passed on as text. */
-const QUOTED_REDIRECT = /(?<![-=])>\s*["']?([^\s"';&|>]+)/g;
 
 /** Returns the paths as the scripts name them, so they can be relative and can contain UNKNOWN. */
 export function findWrittenSettings(service: Service): string[] {
-  const commands = listCommands(service);
-  const calls = commands.flatMap((command) => findCalls(service, command));
-  const writtenFiles = [
-    ...commands.flatMap((command) => findRedirectTargets(service, command)),
-    ...calls.flatMap((call) => listWrittenFiles(call, service)),
-  ];
-
-  const namedFiles = listNamedSettingsFiles(service, calls);
-  const names = [...SETTINGS_FILE_NAMES, ...namedFiles.map((path) => posix.basename(path))];
-  const isSettingsFile = (path: string) =>
-    names.includes(posix.basename(path)) || CONFLUENT_FILE.test(path);
-  return [...new Set(writtenFiles.filter(isSettingsFile))];
+  const namedFiles = listNamedSettingsFiles(service);
+  return findWrittenFiles(service).filter((path) => {
+    if (namedFiles.includes(path)) return true;
+    const isDirUnknown = !path.includes('/') || path.includes(UNKNOWN);
+    return isDirUnknown ? SETTINGS_NAMES.includes(posix.basename(path)) : isImageFile(path);
+  });
 }
 
-/** Says that a script of the service writes the files, and what to do. Undefined without files. */
-export function describeWrittenSettings(
-  service: Service,
-  files = findWrittenSettings(service),
-): string | undefined {
+/** Returns the settings files that the service writes into a volume, which a broker may share. */
+export function findSharedSettings(service: Service): string[] {
+  return findWrittenFiles(service)
+    .map((path) => posix.resolve(service.workingDir, path))
+    .filter((path) => SETTINGS_NAMES.includes(posix.basename(path)))
+    .filter((path) => service.mounts.some(({ target }) => path.startsWith(`${target}/`)));
+}
+
+/** Whether the path looks like that of a settings file that comes with one of the images. */
+export function isImageFile(path: string): boolean {
+  return SETTINGS_DIR.test(posix.dirname(path)) && SETTINGS_NAMES.includes(posix.basename(path));
+}
+
+/** Returns the properties file and the flags, if the call is one of `kafka-server-start`. */
+export function listServerArgs(call: Call | undefined): string[] {
+  return call?.program === 'kafka-server-start' ? call.args.filter((arg) => arg !== '-daemon') : [];
+}
+
+/** Says that a script writes the files, and what to do. Undefined without files. */
+export function describeWrittenSettings(files: readonly string[]): string | undefined {
   if (files.length === 0) return undefined;
 
   const paths = files.join(' and ').replaceAll(UNKNOWN, '…');
-  const note = `ottla does not see what a script writes into ${paths}. ${IMAGE_ADVICE}`;
-  const runsSed = findCalls(service, service.command).some(({ program }) => program === 'sed');
-  return runsSed ? `${note} ${SED_ADVICE}` : note;
+  return `ottla does not see what a script writes into ${paths}. ${IMAGE_ADVICE}`;
 }
 
 /** Lists the command of the service, and the scripts that the images run before the broker. */
-function listCommands(service: Service): (readonly string[])[] {
+export function listCommands(service: Service): (readonly string[])[] {
   const customScript = service.variables.CUSTOM_INIT_SCRIPT;
   return [
     service.command,
@@ -92,36 +86,34 @@ function listInitScripts({ mounts }: Service): string[] {
 }
 
 /** Lists the properties file of `kafka-server-start`, and the JAAS file of `KAFKA_OPTS`. */
-function listNamedSettingsFiles({ variables }: Service, calls: readonly Call[]): string[] {
-  const propertiesFiles = calls
-    .filter(({ program }) => program === 'kafka-server-start')
-    .map(({ args }) => args.find((arg) => !arg.startsWith('-')));
-  const jaasFiles = [variables, ...calls.map(({ exported }) => exported)].map(
+function listNamedSettingsFiles(service: Service): string[] {
+  const calls = findCalls(service, service.command);
+  const propertiesFiles = calls.map((call) => listServerArgs(call)[0]);
+  const jaasFiles = [service.variables, ...calls.map(({ exported }) => exported)].map(
     ({ KAFKA_OPTS = '' }) => JAAS_OPTION.exec(KAFKA_OPTS)?.[1],
   );
   return [...propertiesFiles, ...jaasFiles].filter((path) => path !== undefined);
 }
 
-/** The result can also have other arguments of a program that writes, such as a pattern. */
-function listWrittenFiles({ program, args }: Call, service: Service): string[] {
-  const operands = args.filter((arg) => !arg.startsWith('-'));
-  if (COPY_PROGRAMS.has(program)) return listCopyTargets(operands, service);
-
-  const editsInPlace = EDIT_PROGRAMS.has(program) && args.some((arg) => IN_PLACE_OPTION.test(arg));
-  if (editsInPlace || OUTPUT_PROGRAMS.has(program)) return operands;
-  return args.flatMap((arg) => Array.from(arg.matchAll(QUOTED_REDIRECT), ([, path = '']) => path));
+function findWrittenFiles(service: Service): string[] {
+  const paths = listCommands(service)
+    .map((command) => evaluate(service, command))
+    .flatMap(({ redirectTargets, calls }) => [...redirectTargets, ...calls.flatMap(listTargets)]);
+  return [...new Set(paths)];
 }
 
-function listCopyTargets(operands: readonly string[], { mounts }: Service): string[] {
-  const target = operands.at(-1) ?? '';
-  if (!SETTINGS_DIR.test(target)) return [target];
+/** The result can also have other arguments of a program that writes, such as a pattern. */
+function listTargets({ program, args }: Call): string[] {
+  const operands = args.filter((arg) => !arg.startsWith('-'));
+  if (COPY_PROGRAMS.has(program)) {
+    // The target is either the new file or its directory.
+    const target = operands.pop() ?? '';
+    return [target, ...operands.map((source) => posix.join(target, posix.basename(source)))];
+  }
+  if (program === 'rpk' && operands.join(' ').startsWith('redpanda config set')) {
+    return ['/etc/redpanda/redpanda.yaml'];
+  }
 
-  const listCopiedNames = (source: string): string[] => {
-    if (!DIR_CONTENT.test(source)) return [posix.basename(source)];
-    const hostDir = findHostPath(mounts, posix.dirname(source));
-    if (hostDir === undefined) return [];
-    return SETTINGS_FILE_NAMES.filter((name) => existsSync(`${hostDir}/${name}`));
-  };
-  const names = operands.slice(0, -1).flatMap(listCopiedNames);
-  return names.map((name) => posix.join(target, name));
+  const editsInPlace = EDIT_PROGRAMS.has(program) && args.some((arg) => IN_PLACE_OPTION.test(arg));
+  return editsInPlace || OUTPUT_PROGRAMS.has(program) ? operands : [];
 }

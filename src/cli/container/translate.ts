@@ -88,6 +88,15 @@ export function translate(
   return { plan: fillControllerHosts(plan), zookeeper, isZooKeeperSecured };
 }
 
+/** Whether a source of settings names listeners, or the host from which the images derive one. */
+export function namesKafkaListeners(container: Container): boolean {
+  const variables = resolveFileVariables(container);
+  const properties = mergeSources({ ...container, variables }, translateVariables(variables));
+  const settings = ['listeners', 'advertised.listeners', 'advertised.host.name'];
+  const values = [variables.HOSTNAME_COMMAND, ...settings.map((name) => properties.get(name))];
+  return values.some((value) => value?.trim());
+}
+
 /** Kafka 3.5 accepts a voter such as `0@:9093`, because Java resolves an empty host to loopback. */
 function fillControllerHosts(plan: NodePlan): NodePlan {
   const fillHost = (address: ControllerAddress) => ({

@@ -8,6 +8,7 @@ const ADVICE = 'use the image for this file';
 const CONFIG = '/opt/kafka/config/server.properties';
 const START = `exec /opt/kafka/bin/kafka-server-start.sh ${CONFIG}`;
 const RUN = 'exec /etc/kafka/docker/run';
+const RPK_START = 'rpk redpanda start';
 const SETTING = 'listeners=SASL_PLAINTEXT://:9094';
 const USER = 'SCRAM-SHA-256=[name=alice,password=secret]';
 const LISTENERS = { KAFKA_LISTENERS: 'PLAINTEXT://:9094' };
@@ -35,6 +36,9 @@ beforeAll(() => {
   place.file(SETTING, 'mounted/server.properties');
   place.file(`KAFKA_LISTENERS=SASL_PLAINTEXT://:9094`, 'mounted/kafka.env');
   place.file(`#!/bin/sh\necho ${SETTING} >> ${CONFIG}`, 'mounted/setup.sh');
+  place.file(`echo ${SETTING} >> ${CONFIG}`, 'mounted/env.sh');
+  place.file('listeners=PLAINTEXT://:9094', 'plain.properties');
+  place.file({ redpanda: { kafka_api: [{ address: '0.0.0.0', port: 9094 }] } }, 'redpanda.yaml');
 });
 
 test.each([
@@ -50,17 +54,62 @@ test.each([
   `echo ${SETTING} | tee -a ${CONFIG}; ${START}`,
   `cp /mounted/server.properties /tmp/a.properties; kafka-server-start.sh /tmp/a.properties`,
   `cp /mounted/server.properties /opt/kafka/config/; ${RUN}`,
-  `cp -r /mounted/* /opt/kafka/config; ${RUN}`,
   `/mounted/setup.sh && ${RUN}`,
-  `export KAFKA_LISTENERS=SASL_PLAINTEXT://$(hostname -i):9094; ${RUN}`,
-  `export $(cat /mounted/kafka.env); ${RUN}`,
-  `set -a; . /mounted/kafka.env; ${RUN}`,
-  `echo "export KAFKA_LISTENERS=A://:1" > /tmp/env; . /tmp/env; ${RUN}`,
-  `${START} --override listeners=SASL_PLAINTEXT://$(hostname):9094`,
-  `${START} $(cat /mounted/flags)`,
+  `/mounted/env.sh && ${RUN}`,
+  `add() { echo "$2" >> "$1"; }; add ${CONFIG} ${SETTING}; ${START}`,
+  `add() { local file=${CONFIG}; echo ${SETTING} > "$file"; }; add; ${START}`,
+  `for file in ${CONFIG} /tmp/client; do echo ${SETTING} >> $file; done; ${START}`,
+  `cat >> /etc/confluent/docker/ensure <<'EOF'\necho ${SETTING} >> ${CONFIG}\nEOF\n${RUN}`,
+  `OUTPUT=$(echo ${SETTING} > ${CONFIG}); ${START}`,
+  `cd /etc/kafka; echo ${SETTING} >> kafka.properties; ${RUN}`,
+  'cp /mounted/server.properties /tmp/; kafka-server-start.sh /tmp/server.properties',
+  'cd /mounted && kafka-server-start.sh server.properties',
 ])('%j stops the start, unless the environment names listeners', async (script) => {
   await expectStop(withKafka(running(script)));
   await expectAdvice(withKafka(running(script, LISTENERS)));
+});
+
+test.each([
+  `cd /mounted && ./setup.sh && ${RUN}`,
+  `. $(dirname $0)/setup.sh; ${RUN}`,
+  `cp -r /mounted/* /opt/kafka/config; ${RUN}`,
+  `export KAFKA_LISTENERS=SASL_PLAINTEXT://$(hostname -i):9094; ${RUN}`,
+  `export KAFKA_ADVERTISED_HOST_NAME=$(hostname -i); ${RUN}`,
+  `export $(cat /mounted/kafka.env); ${RUN}`,
+  `set -a; . /mounted/kafka.env; ${RUN}`,
+  `echo "export KAFKA_LISTENERS=A://:1" > /tmp/env.sh; . /tmp/env.sh; ${RUN}`,
+  `${START} --override advertised.listeners=PLAINTEXT://$(hostname):9094`,
+  `${START} $EXTRA_ARGS`,
+  `cp ${CONFIG} /tmp/server.properties; ${START}`,
+])('%j may change settings, so it causes a warning', async (script) => {
+  await expectAdvice(withKafka(running(script)));
+  await expectAdvice(withKafka({ ...running(script), volumes: [`./plain.properties:${CONFIG}`] }));
+});
+
+test('without listeners, even a script that looks harmless causes a warning', async () => {
+  const script = `dub template /a /etc/kafka/kafka.properties; ${RUN}`;
+  await expectAdvice(withKafka(running(script)));
+  expect((await place.read(withKafka({ command: START.replace('exec ', '') }))).notes).toEqual([]);
+});
+
+test.each([
+  ['plain.properties', CONFIG, '/opt/bitnami/kafka/config/server.properties', RUN],
+  ['redpanda.yaml', '/etc/redpanda/redpanda.yaml', '/etc/redpanda/.bootstrap.yaml', RPK_START],
+])('the listeners of %s count unless a script writes it', async (source, target, other, start) => {
+  const writing = (path: string, environment = {}) =>
+    withKafka({
+      ...running(`echo a >> ${path}; ${start}`, environment),
+      volumes: [`./${source}:${target}`],
+    });
+  await expectStop(writing(target));
+  await expectAdvice(writing(other));
+  await expectAdvice(writing(target, { ...LISTENERS, REDPANDA_KAFKA_ADDRESS: '0.0.0.0:9094' }));
+});
+
+test('the properties file can follow -daemon', async () => {
+  const command = 'kafka-server-start.sh -daemon /a.properties';
+  const file = withKafka({ command, volumes: ['./plain.properties:/a.properties'] });
+  expect((await place.singleNode(file)).properties.get('listeners')).toContain(':9094');
 });
 
 test.each<[string, object, object]>([
@@ -73,6 +122,12 @@ test.each<[string, object, object]>([
     { depends_on: ['init'], volumes: ['config:/mnt/shared/config'] },
     { init: { ...running(`echo ${SETTING} > /out/server.properties`), volumes: ['config:/out'] } },
   ],
+  [
+    'a service that copies into a volume',
+    { depends_on: ['init'], volumes: ['config:/mnt/shared/config'] },
+    { init: { command: 'cp /a/server.properties /out/', volumes: ['config:/out'] } },
+  ],
+  ['rpk', running(`rpk redpanda config set redpanda.kafka_api []; ${RPK_START}`), {}],
   [
     "Redpanda's command",
     { image: 'redpandadata/redpanda', ...running('cp /a /etc/redpanda/redpanda.yaml; rpk start') },
@@ -88,7 +143,8 @@ test.each<[string, object]>([
   [`export KAFKA_LISTENERS=PLAINTEXT://:9094; ${START}`, {}],
   [`${START} --override listeners=PLAINTEXT://:9094`, {}],
   [`${START} --override=listeners=PLAINTEXT://:9094`, {}],
-  ['rpk redpanda start --kafka-addr 0.0.0.0:9094', {}],
+  [`${RPK_START} --kafka-addr 0.0.0.0:9094`, {}],
+  [`${RPK_START} --set 'redpanda.kafka_api=[{"address":"0.0.0.0","port":9094}]'`, {}],
 ])('%j with %j names listeners, so a write causes only a warning', (start, environment) =>
   expectAdvice(withKafka(running(`echo num.partitions=3 >> ${CONFIG}; ${start}`, environment))),
 );
@@ -109,11 +165,6 @@ test.each([
 ])('%j writes no settings, so the broker needs no listeners', async (script) => {
   const { notes } = await place.read(withKafka(running(`${script}\n${START}`)));
   expect(notes.join()).not.toContain('writes into');
-});
-
-test('the advice says that sed finds no settings in the image', async () => {
-  const script = `sed -i 's/^listeners=.*/${SETTING}/' ${CONFIG}; ${START}`;
-  await expect(place.read(withKafka(running(script)))).rejects.toThrow('has only comments');
 });
 
 const JAAS_OPTION = '-Djava.security.auth.login.config=/tmp/users.conf';
@@ -145,7 +196,7 @@ describe('a script that creates users', () => {
   );
 
   test.each(['--add-scram ', '--add-scram=', '-S '])('with %j takes effect', async (option) => {
-    const file = withKafka(running(`kafka-storage format ${option}'${USER}'; ${RUN}`));
+    const file = withKafka(running(`kafka-storage format ${option}'${USER}'; ${RUN}`, LISTENERS));
     const { properties } = await place.singleNode(file);
     expect(properties.get('ottla.format.add.scram')).toBe(USER);
     expect((await place.read(file)).notes).toEqual([]);

@@ -288,7 +288,8 @@ describe('mounted files', () => {
 test("what the broker's command exports and overrides counts, and nothing of it runs", async () => {
   const script = `export KAFKA_NUM_PARTITIONS=4 KAFKA_BROKER_RACK=$$(touch ${place.path('ran')})
     exec kafka-server-start.sh config/server.properties --override log.retention.ms=$$MS`;
-  const file = withKafka({ command: ['sh', '-c', script], environment: { MS: 5 } });
+  const environment = { MS: 5, KAFKA_LISTENERS: 'PLAINTEXT://:9092' };
+  const file = withKafka({ command: ['sh', '-c', script], environment });
   const { properties } = await place.singleNode(file);
   expect(
     ['num.partitions', 'log.retention.ms', 'broker.rack'].map((name) => properties.get(name)),

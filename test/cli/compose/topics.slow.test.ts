@@ -240,9 +240,10 @@ test('a health check can create a topic, and its other programs get no note', as
 });
 
 test('a note says that the branches of a command start the broker in different ways', async () => {
-  const start = 'kafka-server-start.sh server.properties --override num.partitions=';
+  const start = 'kafka-server-start.sh config/server.properties --override num.partitions=';
   const command = ['sh', '-c', `if [ -f big ]; then ${start}9; else ${start}1; fi`];
-  expect((await place.read(withKafka({ command }))).notes).toEqual([
+  const environment = { KAFKA_LISTENERS: 'PLAINTEXT://:9092' };
+  expect((await place.read(withKafka({ command, environment }))).notes).toEqual([
     expect.stringContaining('cannot tell which branch of its command starts the broker'),
   ]);
 });

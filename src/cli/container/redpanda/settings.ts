@@ -26,6 +26,8 @@ import {
 export interface RedpandaNode {
   /** The plan has no settings about other nodes, and no `node.id` if Redpanda would choose it. */
   readonly plan: NodePlan;
+  /** Whether a flag, variable or file names an address of the Kafka API. */
+  readonly namesListeners: boolean;
   /** The nodes that this one joins. */
   readonly seeds: readonly Endpoint[];
   /** The port on which this node listens for other nodes. */
@@ -163,6 +165,9 @@ export function readRedpandaNode(
 
   return {
     plan,
+    namesListeners: [ADDRESS_SOURCES.kafka, ADDRESS_SOURCES.advertisedKafka].some(
+      (source) => readAddresses(input, source).length > 0,
+    ),
     seeds: readAddresses(input, ADDRESS_SOURCES.seeds),
     // Redpanda has only one address for RPC.
     rpcPort: readAddresses(input, ADDRESS_SOURCES.rpc)[0]?.port ?? DEFAULT_RPC_PORT,
