@@ -21,6 +21,8 @@ import {
 
 /** Matches the options of `set` that export all later assignments. */
 const EXPORT_ALL_OPTION = /^(-[a-z]*a[a-z]*|allexport)$/;
+/** Matches an assignment of listeners to a variable, or in an `--override`. */
+const LISTENERS_ASSIGNMENT = /^(KAFKA_(CFG_)?|--override=)?(advertised[._])?listeners=/i;
 
 /**
  * Returns notes about the settings that ottla may have missed. Throws an OperatorError that names
@@ -34,11 +36,15 @@ export function checkScripts(node: ComposeNode, otherServices: readonly Service[
   );
   const sharedFiles = initServices.flatMap(findSharedSettings);
   const writtenFiles = [...findWrittenSettings(service), ...sharedFiles];
-  const problem = describeMissingFile(node) ?? describeWrittenSettings(writtenFiles);
+  const calls = findCalls(service, service.command);
+  const problem =
+    describeMissingFile(node) ??
+    describeWrittenSettings(writtenFiles) ??
+    describeComputedListeners(calls);
 
   if (namesListeners(withoutFiles(service, writtenFiles), node.variables)) {
     if (problem !== undefined) return [problem];
-    if (!findCalls(service, service.command).some(hasComputedSettings)) return [];
+    if (!calls.some(hasComputedSettings)) return [];
     return [`ottla does not see all settings that its command passes on. ${IMAGE_ADVICE}`];
   }
 
@@ -55,6 +61,16 @@ function describeMissingFile({ missingFile }: ComposeNode): string | undefined {
   if (missingFile === undefined || isImageFile(missingFile)) return undefined;
   const path = missingFile.replaceAll(UNKNOWN, '…');
   return `ottla cannot find its settings file ${path} in a mount. ${IMAGE_ADVICE}`;
+}
+
+function describeComputedListeners(calls: readonly Call[]): string | undefined {
+  const assignments = calls.flatMap((call) => [
+    ...Object.entries(call.exported).map(([name, value]) => `${name}=${value}`),
+    ...listServerArgs(call),
+  ]);
+  const isComputed = (text: string) => LISTENERS_ASSIGNMENT.test(text) && text.includes(UNKNOWN);
+  if (!assignments.some(isComputed)) return undefined;
+  return `ottla does not see the listeners that its command computes. ${IMAGE_ADVICE}`;
 }
 
 /** Hides the files, because their listeners may no longer hold once a script has written them. */

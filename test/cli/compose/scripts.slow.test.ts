@@ -73,16 +73,23 @@ test.each([
   `cd /mounted && ./setup.sh && ${RUN}`,
   `. $(dirname $0)/setup.sh; ${RUN}`,
   `cp -r /mounted/* /opt/kafka/config; ${RUN}`,
-  `export KAFKA_LISTENERS=SASL_PLAINTEXT://$(hostname -i):9094; ${RUN}`,
   `export KAFKA_ADVERTISED_HOST_NAME=$(hostname -i); ${RUN}`,
   `export $(cat /mounted/kafka.env); ${RUN}`,
   `set -a; . /mounted/kafka.env; ${RUN}`,
   `echo "export KAFKA_LISTENERS=A://:1" > /tmp/env.sh; . /tmp/env.sh; ${RUN}`,
-  `${START} --override advertised.listeners=PLAINTEXT://$(hostname):9094`,
   `${START} $EXTRA_ARGS`,
   `cp ${CONFIG} /tmp/server.properties; ${START}`,
 ])('%j may change settings, so it causes a warning', async (script) => {
   await expectAdvice(withKafka(running(script)));
+  await expectAdvice(withKafka({ ...running(script), volumes: [`./plain.properties:${CONFIG}`] }));
+});
+
+test.each([
+  `export KAFKA_LISTENERS=SASL_PLAINTEXT://$(hostname -i):9094; ${RUN}`,
+  `export KAFKA_CFG_ADVERTISED_LISTENERS=$(cat /a); ${RUN}`,
+  `${START} --override advertised.listeners=PLAINTEXT://$(hostname):9094`,
+])('%j computes listeners, so it stops the start unless others are known', async (script) => {
+  await expectStop(withKafka(running(script)));
   await expectAdvice(withKafka({ ...running(script), volumes: [`./plain.properties:${CONFIG}`] }));
 });
 
