@@ -23,7 +23,8 @@ const MAX_REFUSALS = 40;
 
 /**
  * The first process of this user that calls this with a name gets a server, until it closes that or
- * exits. The others get a connection to it. Throws an OperatorError if the directory is not private.
+ * exits. The others get a connection to it. Rejects with an OperatorError if the directory of the
+ * socket is not private.
  */
 export async function listenOrConnect(name: string): Promise<Server | Socket> {
   const path = preparePath(name);
