@@ -1,6 +1,7 @@
 /**
  * A broker in memory and in a real cgroup rejects large batches before the kernel kills it. The
- * cases are the sizes that docs/reference/storage.md#the-memory-limit promises.
+ * cases are the sizes that docs/reference/storage.md#the-memory-limit promises. The first has
+ * larger batches, which fit because they are small on the wire.
  */
 import { deepStrictEqual, ok } from 'node:assert';
 import { randomFillSync } from 'node:crypto';

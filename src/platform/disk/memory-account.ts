@@ -29,7 +29,7 @@ interface Totals {
 const sharedTotals = (): Totals =>
   runInThisContext(`globalThis[Symbol.for('ottla.memory')] ??= { usedBytes: 0 }`);
 
-const limitOf = (memoryBytes: number): number =>
+const computeLimitBytes = (memoryBytes: number): number =>
   Math.floor(Math.max(LIMIT_SHARE * (memoryBytes - OVERHEAD_BYTES), MIN_LIMIT_SHARE * memoryBytes));
 
 export interface MemoryAccountOptions {
@@ -44,7 +44,7 @@ export interface MemoryAccountOptions {
  * fails a write: code that accepts new records asks `hasRoomFor` first.
  */
 export class MemoryAccount {
-  readonly limitBytes = limitOf(processMemoryBytes());
+  readonly limitBytes = computeLimitBytes(processMemoryBytes());
   readonly maxSegmentBytes = Math.floor(SEGMENT_SHARE * this.limitBytes);
   readonly maxOffsetMapBytes = Math.floor(OFFSET_MAP_SHARE * this.limitBytes);
   readonly #totals = sharedTotals();

@@ -58,6 +58,19 @@ test('an appended batch counts only once, and its retry succeeds at the limit', 
   expect(await errorOf(first)).toBe(Errors.NONE);
 });
 
+test('a batch that fits is accepted, although its copy would not fit a second time', async () => {
+  account.add(-MIB);
+  const records = buildBatch([{ timestamp: 0, value: randomBytes(900_000) }], {
+    compression: 'lz4',
+  });
+  while (account.hasRoomFor(records.length + 2048)) account.add(1024);
+  const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }];
+  node.client.send(Produce, 9, { acks: 1, timeoutMs: 1000, topicData });
+  await node.world.advance(100);
+  const { responses } = node.client.response(Produce, 9);
+  expect(responses[0]?.partitionResponses[0]?.errorCode).toBe(Errors.NONE);
+});
+
 test('if a thread is lost, all batches of its request give their room back', async () => {
   jest.spyOn(node.machine.offload, 'run').mockRejectedValueOnce(new WorkerLostError('lost'));
   await send(2);

@@ -55,10 +55,14 @@ export class MemoryCheck {
     return (mayWrite && this.account.hasReserveFor(bytes)) || isAlreadyAppended(partition, batch);
   }
 
-  /** Counts the copy of a batch as used memory until `appending` has settled. */
-  countUntil<Result>(appending: Promise<Result>, bytes: number): Promise<Result> {
-    this.account.add(bytes);
-    return appending.finally(() => this.account.add(-bytes));
+  /** Counts the copy of a batch as used memory, until the first call of the returned function. */
+  countCopy(bytes: number): () => void {
+    let countedBytes = bytes;
+    this.account.add(countedBytes);
+    return () => {
+      this.account.add(-countedBytes);
+      countedBytes = 0;
+    };
   }
 }
 

@@ -262,14 +262,18 @@ function append(
   rules.offloaded ??= { tasks: new SerialQueue(), partitions: new Set() };
   rules.offloaded.partitions.add(partition);
   const input = { records: new Uint8Array(records), settings, nowMs };
+  const releaseCopy = memoryCheck?.countCopy(records.length);
   const appending = rules.offloaded.tasks.run(async () => {
     const outcome = await services.offload.run(validateAppendTask, input);
+    // The append counts the batch again.
+    releaseCopy?.();
     const received = receiveOffloaded(outcome, services.clock.wallMs());
     const result = appendValidated(partition, received, verification, rules, context, services);
     if (received.outcome === 'accepted') freeBuffer(received.batch);
     return result;
   });
-  return memoryCheck?.countUntil(appending, records.length) ?? appending;
+  // After a failed task, the queue runs no further ones.
+  return appending.finally(releaseCopy);
 }
 
 /** After `advanceTime`, the timestamps of clients are behind by that much, but not too old. */
