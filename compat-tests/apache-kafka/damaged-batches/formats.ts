@@ -33,7 +33,7 @@ function streamsOf(content: Buffer, mutator: Mutator): Buffer[] {
   return streams;
 }
 
-function gzipMember(content: Buffer, mutator: Mutator): Buffer {
+function buildGzipMember(content: Buffer, mutator: Mutator): Buffer {
   const [flags, optionalFields] = mutator.pick([
     [0x00, NOTHING],
     [0x04, hex('040041420000')],
@@ -58,7 +58,7 @@ function gzipMember(content: Buffer, mutator: Mutator): Buffer {
 const snappyBlock = (content: Buffer, mutator: Mutator) =>
   mutator.field('block', compressBlock(SNAPPY_BLOCK, content));
 
-function xerialStream(content: Buffer, mutator: Mutator): Buffer {
+function buildXerialStream(content: Buffer, mutator: Mutator): Buffer {
   const magic = hex('82534e4150505900');
   const version = () => bigEndian(mutator.choose('version', 1, [0, 2, -1, 1 << 24]));
   const header = mutator.field('header', magic, version(), version());
@@ -70,7 +70,7 @@ function xerialStream(content: Buffer, mutator: Mutator): Buffer {
   return Buffer.concat([header, ...blocks, mutator.choose('end', NOTHING, ends)]);
 }
 
-function lz4Frame(content: Buffer, mutator: Mutator): Buffer {
+function buildLz4Frame(content: Buffer, mutator: Mutator): Buffer {
   const [hasBlockChecksums, hasSize, hasChecksum] = [1, 2, 3].map(() => mutator.oneIn(3));
   const flags = 0x60 | (hasBlockChecksums ? 0x10 : 0) | (hasSize ? 8 : 0) | (hasChecksum ? 4 : 0);
   const blockKind = mutator.pick([4, 5, 7]);
@@ -118,7 +118,7 @@ interface ZstdBlock {
 }
 
 /** Takes the blocks out of a frame of ottla's library, which always declares its size. */
-function compressedZstdBlocks(content: Buffer): ZstdBlock[] {
+function buildCompressedZstdBlocks(content: Buffer): ZstdBlock[] {
   const frame = compressZstd(content);
   const descriptor = frame.readUInt8(4);
   const isSingleSegment = (descriptor & 0x20) !== 0;
@@ -133,10 +133,10 @@ function compressedZstdBlocks(content: Buffer): ZstdBlock[] {
   return blocks;
 }
 
-function zstdBlocks(content: Buffer, mutator: Mutator): Buffer[] {
+function buildZstdBlocks(content: Buffer, mutator: Mutator): Buffer[] {
   const raw = (bytes: Buffer): ZstdBlock => ({ kind: RAW, size: bytes.length, bytes });
   const isRaw = content.length > 0 && mutator.oneIn(4);
-  const blocks = isRaw ? chunksOf(content, 128 * KIB).map(raw) : compressedZstdBlocks(content);
+  const blocks = isRaw ? chunksOf(content, 128 * KIB).map(raw) : buildCompressedZstdBlocks(content);
   // Encoders that stream their input can end a frame in this way.
   if (mutator.oneIn(3)) blocks.push(raw(NOTHING));
   const emptyBlocks = [
@@ -154,7 +154,7 @@ function zstdBlocks(content: Buffer, mutator: Mutator): Buffer[] {
   });
 }
 
-function zstdFrame(content: Buffer, mutator: Mutator): Buffer {
+function buildZstdFrame(content: Buffer, mutator: Mutator): Buffer {
   const hasSize = mutator.oneIn(2);
   const isSingleSegment = hasSize && mutator.oneIn(3);
   const flags = (hasSize ? 0x80 : 0) | (isSingleSegment ? 0x20 : 0);
@@ -170,7 +170,7 @@ function zstdFrame(content: Buffer, mutator: Mutator): Buffer {
       isSingleSegment ? NOTHING : Buffer.of(window),
       hasSize ? littleEndian(size) : NOTHING,
     ),
-    ...zstdBlocks(content, mutator),
+    ...buildZstdBlocks(content, mutator),
     mutator.field('skippable frame', mutator.oneIn(8) ? skippable : NOTHING),
   ]);
 }
@@ -184,11 +184,11 @@ const concatenated =
 
 export const FORMATS = {
   none: (content) => content,
-  gzip: concatenated(gzipMember),
+  gzip: concatenated(buildGzipMember),
   snappy: (content, mutator) =>
-    (mutator.oneIn(3) ? snappyBlock : concatenated(xerialStream))(content, mutator),
+    (mutator.oneIn(3) ? snappyBlock : concatenated(buildXerialStream))(content, mutator),
   // Kafka reads only the first frame.
   lz4: (content, mutator) =>
-    mutator.choose('frames', lz4Frame, [concatenated(lz4Frame)])(content, mutator),
-  zstd: concatenated(zstdFrame),
+    mutator.choose('frames', buildLz4Frame, [concatenated(buildLz4Frame)])(content, mutator),
+  zstd: concatenated(buildZstdFrame),
 } satisfies Record<string, Format>;

@@ -252,9 +252,9 @@ export class CoordinatorRuntime<
       error instanceof CodecUnavailableError ||
       error instanceof MalformedFrameError;
     const log = `${partition.topic}-${partition.index}`;
-    const canPass = isTooManyOpenFiles(error) || isCodecOutOfDescriptors(error);
+    const isTransient = isTooManyOpenFiles(error) || isCodecOutOfDescriptors(error);
     if (!isUnreadable) failed(error);
-    else if (canPass) this.#retryLater(partition, error);
+    else if (isTransient) this.#retryLater(partition, error);
     else logger.error('coordinator cannot load its log', { log, error });
   }
 

@@ -21,7 +21,12 @@ export function compressGzip(bytes: Uint8Array, level = constants.Z_DEFAULT_COMP
 
 /** Decompresses all gzip members. Other bytes at the end are ignored if the first is zero. */
 export function decompressGzip(bytes: Uint8Array, limitBytes: number): Buffer {
-  checkEmptyMembers(asBuffer(bytes));
+  const content = gunzip(bytes, limitBytes);
+  checkEmptyStreamCount(countEmptyMembers(asBuffer(bytes), content));
+  return content;
+}
+
+function gunzip(bytes: Uint8Array, limitBytes: number): Buffer {
   try {
     const chunkSize = Math.max(Math.min(claimedSize(bytes), limitBytes) + 1, MIN_CHUNK);
     // If the output filled the chunk exactly, zlib would allocate a second one.
@@ -38,15 +43,22 @@ export function decompressGzip(bytes: Uint8Array, limitBytes: number): Buffer {
 }
 
 /**
- * zlib does not say where the members end, so this searches for the empty ones. Records that have
- * the same bytes many times do not count, because deflate replaces repetitions.
+ * zlib does not say where the members end, so this searches for the empty ones. A stored block can
+ * have the same bytes, which are then in the content too.
  */
-function checkEmptyMembers(bytes: Buffer): void {
+function countEmptyMembers(bytes: Buffer, content: Buffer): number {
+  const count = countMatches(bytes);
+  return count === 0 ? 0 : count - countMatches(content);
+}
+
+function countMatches(bytes: Buffer): number {
+  let count = 0;
   let at = bytes.indexOf(AFTER_EMPTY_MEMBER);
-  for (let count = 1; at >= 0; count++) {
-    checkEmptyStreamCount(count);
+  while (at >= 0) {
+    count += 1;
     at = bytes.indexOf(AFTER_EMPTY_MEMBER, at + 1);
   }
+  return count;
 }
 
 /** The decompressed size according to the trailer, if it is possible. It avoids reallocation. */

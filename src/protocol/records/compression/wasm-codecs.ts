@@ -197,8 +197,8 @@ function withInstance(codec: CodecName, use: (instance: Instance) => Buffer): Bu
 }
 
 /**
- * Each call tries again, because a lack of file descriptors or of memory can pass. The exception is
- * a limit on the address space that was too low before: an instance reserves 10 GB of it.
+ * Each call tries again, because a lack of file descriptors or of memory can be temporary. The
+ * exception is a limit on the address space that was too low before: an instance reserves 10 GB.
  */
 function instantiate(codec: CodecName): Instance {
   if (typeof WebAssembly === 'undefined') {
@@ -214,8 +214,11 @@ function instantiate(codec: CodecName): Instance {
     outOfMemoryErrors.delete(codec);
     return instance;
   } catch (cause) {
-    if (asError(cause).name === 'RangeError') outOfMemoryErrors.set(codec, cause);
-    const fix = 'send the batch again when the cause has passed, or use gzip';
+    const isOutOfMemory = asError(cause).name === 'RangeError';
+    if (isOutOfMemory) outOfMemoryErrors.set(codec, cause);
+    const fix = isOutOfMemory
+      ? 'remove any limit of `ulimit -v`, or use gzip'
+      : 'remove the cause and send the batch again, or use gzip';
     throw new CodecUnavailableError(codec, cause, fix);
   }
 }

@@ -143,6 +143,11 @@ describe.each([gzip, snappy])('$name with many concatenated streams', (codec) =>
   });
 });
 
+test('gzip is accepted if its stored content looks like many empty members', () => {
+  const content = Buffer.concat(Array(1000).fill(gzipSync(Buffer.alloc(0))));
+  expect(gzip.decompress(gzipSync(content, { level: 0 }), LIMIT)).toEqual(content);
+});
+
 describe('lz4 and an independent implementation', () => {
   test("read each other's frames", () => {
     fc.assert(

@@ -69,7 +69,8 @@ describe.each(['lz4', 'snappy', 'zstd'] as const)('%s', (compression) => {
       return `Max open files    1024    1024    files\nMax address space    ${limit}    unlimited`;
     });
     failNextInstance();
-    expect([validate().outcome, validate().outcome]).toEqual(['rejected', 'rejected']);
+    const rejection = { outcome: 'rejected', fix: expect.stringContaining('ulimit -v') };
+    expect([validate(), validate()]).toMatchObject([rejection, rejection]);
     limit = 'unlimited';
     expect(validate().outcome).toBe('accepted');
   });
