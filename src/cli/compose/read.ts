@@ -46,6 +46,8 @@ interface ComposeOptions {
   readonly shellVariables: Variables;
   /** Environment variables that override those of each broker. */
   readonly variableOverrides: Variables;
+  /** Whether `--set` replaces the listeners of the file. */
+  readonly hasListenersFlag: boolean;
   /** Topics that override those of the file. */
   readonly topics: readonly PlannedTopic[];
 }
@@ -65,7 +67,8 @@ export async function readCompose(
   const { nodes, registryNotes } = await withFileContext(file, async () => {
     const containerNodes = brokers.map((service) => {
       const node = readNode(service, options.variableOverrides, log);
-      return { ...node, notes: [...node.notes, ...checkScripts(node, otherServices)] };
+      const notes = checkScripts(node, otherServices, options.hasListenersFlag);
+      return { ...node, notes: [...node.notes, ...notes] };
     });
     const placedNodes = await placeNodes(containerNodes, services);
     return placeRegistries(placedNodes, services);

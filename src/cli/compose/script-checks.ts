@@ -27,8 +27,13 @@ const LISTENERS_ASSIGNMENT = /^(KAFKA_(CFG_)?|--override=)?(advertised[._])?list
 /**
  * Returns notes about the settings that ottla may have missed. Throws an OperatorError that names
  * the service if the listeners may be among them. `otherServices` are those that run no broker.
+ * `hasListenersFlag` says whether the user replaces the listeners with `--set`.
  */
-export function checkScripts(node: ComposeNode, otherServices: readonly Service[]): string[] {
+export function checkScripts(
+  node: ComposeNode,
+  otherServices: readonly Service[],
+  hasListenersFlag: boolean,
+): string[] {
   const { service } = node;
   // Another service can pass settings to the broker only in a volume.
   const initServices = otherServices.filter(
@@ -42,7 +47,7 @@ export function checkScripts(node: ComposeNode, otherServices: readonly Service[
     describeWrittenSettings(writtenFiles) ??
     describeComputedListeners(calls);
 
-  if (namesListeners(withoutFiles(service, writtenFiles), node.variables)) {
+  if (hasListenersFlag || namesListeners(withoutFiles(service, writtenFiles), node.variables)) {
     if (problem !== undefined) return [problem];
     if (!calls.some(hasComputedSettings)) return [];
     return [`ottla does not see all settings that its command passes on. ${IMAGE_ADVICE}`];
@@ -50,15 +55,19 @@ export function checkScripts(node: ComposeNode, otherServices: readonly Service[
 
   const reason = 'its environment names no listeners, and';
   if (problem !== undefined) {
-    throw new OperatorError(`service ${service.name}: ${reason} ${problem}`);
+    const alternative = "Without Docker, put the settings into the service's environment.";
+    throw new OperatorError(`service ${service.name}: ${reason} ${problem} ${alternative}`);
   }
   if (![service, ...initServices].some(runsScript)) return [];
   return [`${reason} ottla cannot tell whether a script sets them. ${IMAGE_ADVICE}`];
 }
 
 /** ottla's defaults take the place of an image's own file, but of no other. */
-function describeMissingFile({ missingFile }: ComposeNode): string | undefined {
-  if (missingFile === undefined || isImageFile(missingFile)) return undefined;
+function describeMissingFile({ missingFile, service }: ComposeNode): string | undefined {
+  if (missingFile === undefined) return undefined;
+  const isInMount = service.mounts.some(({ target }) => missingFile.startsWith(`${target}/`));
+  if (isImageFile(missingFile) && !isInMount) return undefined;
+
   const path = missingFile.replaceAll(UNKNOWN, '…');
   return `ottla cannot find its settings file ${path} in a mount. ${IMAGE_ADVICE}`;
 }

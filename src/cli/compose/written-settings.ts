@@ -24,8 +24,6 @@ const JAAS_OPTION = /-Djava\.security\.auth\.login\.config=(\S+)/;
 const COPY_PROGRAMS = new Set(['cp', 'mv', 'ln', 'install']);
 const EDIT_PROGRAMS = new Set(['sed', 'perl']);
 const IN_PLACE_OPTION = /^(-[a-zA-Z]*i|--in-place)/;
-/** These programs write to the files in their arguments. */
-const OUTPUT_PROGRAMS = new Set(['tee', 'curl', 'wget']);
 
 /** Returns the paths as the scripts name them, so they can be relative and can contain UNKNOWN. */
 export function findWrittenSettings(service: Service): string[] {
@@ -115,5 +113,5 @@ function listTargets({ program, args }: Call): string[] {
   }
 
   const editsInPlace = EDIT_PROGRAMS.has(program) && args.some((arg) => IN_PLACE_OPTION.test(arg));
-  return editsInPlace || OUTPUT_PROGRAMS.has(program) ? operands : [];
+  return editsInPlace || program === 'tee' ? operands : [];
 }

@@ -73,9 +73,11 @@ export function readComposeFile(
 ): Promise<Compose> {
   invariant(options.file !== undefined, 'the options name a compose file');
   const topics = options.plannedTopics ?? parseTopicLists(options.topics);
+  const variableOverrides = options.env ? shellVariables : {};
+  const hasListenersFlag = options.set?.some((pair) => pair.startsWith('listeners=')) ?? false;
   return readCompose(
     options.file,
-    { shellVariables, variableOverrides: options.env ? shellVariables : {}, topics },
+    { shellVariables, variableOverrides, hasListenersFlag, topics },
     log,
   );
 }

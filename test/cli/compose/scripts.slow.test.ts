@@ -113,6 +113,20 @@ test.each([
   await expectAdvice(writing(target, { ...LISTENERS, REDPANDA_KAFKA_ADDRESS: '0.0.0.0:9094' }));
 });
 
+test.each(['settings:/config', './missing:/config'])(
+  'a properties file that the mount %s lacks stops the start',
+  (volume) =>
+    expectStop(
+      withKafka({ command: 'kafka-server-start.sh /config/server.properties', volumes: [volume] }),
+    ),
+);
+
+test('with --set listeners, a write causes only a warning', async () => {
+  const file = withKafka(running(`/mounted/setup.sh; ${RUN}`));
+  const { notes } = await place.read(file, { set: ['listeners=PLAINTEXT://:9094'] });
+  expect(notes).toContainEqual(expect.stringContaining(ADVICE));
+});
+
 test('the properties file can follow -daemon', async () => {
   const command = 'kafka-server-start.sh -daemon /a.properties';
   const file = withKafka({ command, volumes: ['./plain.properties:/a.properties'] });
@@ -165,6 +179,7 @@ test.each([
   `echo "reading -> ${CONFIG}"; cat < ${CONFIG} > /tmp/log 2>&1`,
   `sed -n 1p ${CONFIG}; cp ${CONFIG} /tmp/backup`,
   'echo security.protocol=PLAINTEXT > /tmp/kafka.properties',
+  `curl -T ${CONFIG} http://backup`,
   'cp /mounted/*.jks /opt/kafka/config/',
   'export KAFKA_CLUSTER_ID=$(kafka-storage.sh random-uuid)',
   "sed -i '/KAFKA_ZOOKEEPER_CONNECT/d' /etc/confluent/docker/configure",
