@@ -1,4 +1,5 @@
 /** The advice for a directory that is in use names the option with which the user has chosen it. */
+import { readdirSync } from 'node:fs';
 import { startBroker } from '../../src';
 import { Sandbox } from './command';
 
@@ -51,6 +52,18 @@ test('a directory for the metadata alone is named by its own setting', async () 
   await place.start(...args, '--data', 'replicas');
   const { stderr } = await place.run('start', ...args, '--data', 'other-replicas');
   expect(stderr).toContain(advice('metadata.log.dir'));
+});
+
+test('a directory whose name only starts like that of --data is named by log.dirs', async () => {
+  const args = ['--port', '0', '--set', `log.dirs=${dataDir}-2`];
+  await place.start(...args);
+  expect((await place.run('start', ...args)).stderr).toContain(advice('log.dirs'));
+});
+
+test("a cluster does not write its file into a running broker's directory", async () => {
+  const { stderr } = await place.run('cluster', '--port', '0', '--data', 'ottla-data');
+  expect(stderr).toContain(advice('--data'));
+  expect(readdirSync(dataDir).filter((name) => name.endsWith('.json'))).toEqual([]);
 });
 
 test('a second cluster in a directory names --data, for cluster and for exec', async () => {

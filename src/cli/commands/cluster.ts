@@ -96,8 +96,10 @@ export async function runCluster(options: ClusterOptions): Promise<void> {
   const platform = nodePlatform({ level: 'warn' });
   const dir = resolve(options.data ?? 'ottla-cluster');
   const settings = readSettings(options);
-  const cluster = readCluster(dir, options) ?? (await createCluster(dir, options, platform));
+  const storedCluster = readCluster(dir, options);
+  const cluster = storedCluster ?? (await createCluster(dir, options, platform));
   lockUntilExit(dir, platform);
+  if (storedCluster === undefined) writeCluster(dir, cluster);
   const services = await chooseServicePorts(cluster, settings, options, platform);
 
   // The relay opens first, so that a busy port fails the command before any node runs. It keeps
@@ -124,6 +126,7 @@ export async function runCluster(options: ClusterOptions): Promise<void> {
 
 /** A second cluster would overwrite the files of the nodes, and then fail on their ports. */
 function lockUntilExit(dir: string, { disk }: Platform): void {
+  mkdirSync(dir, { recursive: true });
   if (disk.lock(join(dir, '.lock')) === undefined) throw new DirLockedError(dir, '--data');
 }
 
@@ -197,17 +200,17 @@ async function createCluster(
   const controllers = parseInteger('--controllers', controllersText, nodeCount, 1);
   const portCount = PORTS_PER_NODE * nodeCount;
   const firstPort = parseInteger('--port', options.port ?? `${DEFAULT_PORT}`, MAX_PORT - portCount);
-  const cluster = newLocalCluster(platform.random, {
+  return newLocalCluster(platform.random, {
     controllers,
     ports: await choosePorts(firstPort, portCount, platform),
     dataDir: (nodeId) => getDataDir(dir, nodeId),
   });
+}
 
+function writeCluster(dir: string, cluster: LocalCluster): void {
   // The file contains no paths, so that the directory can be moved.
   const omitDataDir = (key: string, value: unknown) => (key === 'dataDir' ? undefined : value);
-  mkdirSync(dir, { recursive: true });
   writeFileSync(join(dir, CLUSTER_FILE), `${JSON.stringify(cluster, omitDataDir, 2)}\n`);
-  return cluster;
 }
 
 /**

@@ -121,7 +121,7 @@ function configureErrors(parser: Argv, args: readonly string[]): void {
   parser.fail((message, error) => {
     // yargs reports some invalid options with its own error class.
     if (error && error.name !== 'YError') throw error;
-    const problem = checkSimilarCommand(appendSimilarOptions(message, parser), parser);
+    const problem = filterSuggestion(appendSimilarOptions(message, parser), parser);
     const lines = [problem, ...listCommands(parser), `See \`${formatHelpCommand(args[0])}\`.`];
     throw new ExitError(USAGE, lines.join('\n'));
   });
@@ -131,7 +131,7 @@ function configureErrors(parser: Argv, args: readonly string[]): void {
  * Keeps a command that yargs suggests only if the user has misspelled it. yargs allows three edits,
  * so it would suggest `start` for `stop`. It also omits what the user typed, which this adds.
  */
-function checkSimilarCommand(message: string, { parsed }: Argv): string {
+function filterSuggestion(message: string, { parsed }: Argv): string {
   const suggestion = /^Did you mean (.*)\?$/.exec(message)?.[1];
   if (suggestion === undefined || parsed === false) return message;
   const words = parsed.argv._.map(String);

@@ -2,7 +2,7 @@
  * Starts the nodes that `ottla start` or `ottla exec` has planned. The cluster of `exec --nodes`
  * starts in `exec/broker.ts` instead.
  */
-import { resolve } from 'node:path';
+import { resolve, sep } from 'node:path';
 import { adviseDirOption } from '../../base/dir-locked-error';
 import { invariant } from '../../base/invariant';
 import type { Text } from '../../base/language';
@@ -76,7 +76,7 @@ export async function runNodes(
 /** Whether the node's directory comes from `--data` or its default, and not from a setting. */
 function usesDataFlag({ plan }: NodeSetup, { data = DEFAULT_DIR }: StartOptions): boolean {
   // The nodes of a compose file each have a directory below that one.
-  return plan.dirs.some((dir) => dir.startsWith(resolve(data)));
+  return plan.dirs.some((dir) => `${dir}${sep}`.startsWith(`${resolve(data)}${sep}`));
 }
 
 /** Makes the error for a locked directory advise `option`. */
