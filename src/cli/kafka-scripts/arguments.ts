@@ -53,7 +53,7 @@ export class Arguments {
       else if (isOption(word)) this.#readOption(word, remainingWords);
       else this.#positionals.push(word);
       // The options that follow an unsupported command are unknown too, but they are not the cause.
-      this.#checkCommand();
+      this.#checkCommand(argv);
     }
   }
 
@@ -148,12 +148,13 @@ export class Arguments {
     throw new UsageError(`--${name} needs --${alternatives.join(' or --')}`);
   }
 
-  #checkCommand(): void {
+  #checkCommand(argv: readonly string[]): void {
     const { commands } = this.syntax;
     const [command] = this.#positionals;
     if (commands === undefined || command === undefined || commands.includes(command)) return;
-    // Any other word can be part of an unquoted password.
-    if (!/^[a-z-]+$/.test(command)) throw new UsageError('unexpected argument');
+    // The word can be part of an unquoted password, so the message must omit it.
+    if (argv.some((word) => word.includes('password=')))
+      throw new UsageError('unexpected argument');
     throw new UsageError(`ottla supports ${commands.join(', ')}, but not '${command}'`);
   }
 

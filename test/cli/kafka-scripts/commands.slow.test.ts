@@ -28,6 +28,10 @@ test.each([
   ['kafka-cluster -b kafka:9092', 'name a command: cluster-id'],
   ['kafka-storage info secret', 'unexpected argument\n'],
   ['kafka-storage -S SCRAM-SHA-256=[name=a, password=secret] format', 'unexpected argument\n'],
+  [
+    'kafka-storage -S SCRAM-SHA-256=[name=a,password=one two three] format',
+    'unexpected argument\n',
+  ],
 ])('%s is refused with: %s', async (line, message) => {
   expect(await run(line)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(message) });
 });
