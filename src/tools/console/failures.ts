@@ -57,8 +57,9 @@ export function toHttpError(error: unknown): HttpError | undefined {
     return new HttpError(503, formatMessage(error, TRY_AGAIN));
   }
   // A worker can hang, and the broker terminates its workers when it stops, even during a search.
-  if (error instanceof WorkerLostError) {
-    return new HttpError(503, `The request was stopped: ${error.message}.`);
+  const workerError = [error, asError(error).cause].find((each) => each instanceof WorkerLostError);
+  if (workerError !== undefined) {
+    return new HttpError(503, `The request was stopped: ${workerError.message}.`);
   }
   if (asError(error).name === 'AbortError') {
     return new HttpError(503, `The request was stopped. ${TRY_AGAIN}`);

@@ -1,10 +1,13 @@
 /** The endpoints of the Schemas view, with a registry that only records its requests. */
+
+import { WorkerLostError } from '../../../src/platform/workers/worker-lost-error';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { ConsoleContext } from '../../../src/tools/console/context';
 import { toHttpError } from '../../../src/tools/console/failures';
 import { registryResource, schemaCheck } from '../../../src/tools/console/schemas';
 import type { HttpRequest } from '../../../src/tools/http/types';
 import type { Send } from '../../../src/tools/schemas/client';
+import { RegistryFailure } from '../../../src/tools/schemas/client';
 
 function setUp(status = 200, body = '{}') {
   const sent: string[] = [];
@@ -53,6 +56,16 @@ test.each([
   const { read } = setUp(status, JSON.stringify({ error_code: code, message: 'Why.' }));
   const error = await read({ resource: 'subjects' }).catch(toHttpError);
   expect(error).toMatchObject({ status: expected, message: expect.stringMatching(/^Why\./) });
+});
+
+test('a lost worker becomes status 503, also if the codec has wrapped its error', () => {
+  const cause = new WorkerLostError('it hangs');
+  for (const error of [cause, new RegistryFailure('Decoding failed: it hangs.', { cause })]) {
+    expect(toHttpError(error)).toMatchObject({
+      status: 503,
+      message: 'The request was stopped: it hangs.',
+    });
+  }
 });
 
 test('a list of subjects that would fill the memory is rejected', async () => {
