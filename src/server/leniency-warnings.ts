@@ -9,7 +9,6 @@ import type { RequestContext } from './context';
 /** Clients choose their own ids. This limits both the memory and the number of lines. */
 const MAX_CLIENT_IDS = 100;
 const MAX_PRINTED_ID_LENGTH = 200;
-const WITH_STRICT = 'With strict (--strict or ottla.strict=true)';
 
 /** Remembers which warnings a broker has given, so that it does not repeat them. */
 export class LeniencyWarnings {
@@ -27,7 +26,7 @@ export class LeniencyWarnings {
     const isLast = this.#clientIds.size === MAX_CLIENT_IDS;
     const fix =
       'update the client or raise its Kafka version, so that it sends version ' +
-      `${api.servedVersions[0]} or later. ${WITH_STRICT}, ottla ` +
+      `${api.servedVersions[0]} or later. With strict (--strict or ottla.strict=true), ottla ` +
       `closes the connection as Kafka 4 does${isLast ? '. ottla reports no further clients' : ''}`;
     if (this.destination === 'log') {
       const fields = { ...session.logFields, clientId, api: api.name, version: apiVersion, fix };
@@ -51,15 +50,16 @@ export class LeniencyWarnings {
     const fix =
       "With Kafka, KafkaJS's subscribe() fails for a missing topic, while a producer retries. " +
       'Create your topics first, for example with the option topics (--topics). ' +
-      `${WITH_STRICT}, ottla responds as Kafka does. ottla reports no further topics`;
+      'With the option strict (--strict), subscribe() fails with ottla too. ' +
+      'Other topics may be missing as well, because this warning appears only once';
     if (this.destination === 'log') {
       const fields = { ...session.logFields, clientId, topic, fix };
-      logger.warn('client asked for a missing topic, and got it at once', fields);
+      logger.warn('client asked for a missing topic, which ottla has created', fields);
       return;
     }
     printWarning(
       `ottla: the client "${formatId(clientId)}" asked for the missing topic "${topic}", ` +
-        `and got it at once. ${fix}.`,
+        `which ottla has created. ${fix}.`,
     );
   }
 }

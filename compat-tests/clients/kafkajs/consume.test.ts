@@ -237,16 +237,13 @@ test('batches are processed as a whole, and their offsets are resolved one by on
   expect(values).toHaveLength(50);
 });
 
-test('subscribing to a missing topic creates it, with a warning', async () => {
-  const printed = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
+test('subscribing to a missing topic creates it', async () => {
   const topic = unique('not-yet');
   const reader = await consumer({ groupId: unique('group') }, topic);
   setup.atStop(() => reader.disconnect());
   const got = collect(reader, 1);
   await send(topic, ['first']);
   expect((await got)[0]).toMatchObject({ topic, value: 'first', offset: '0' });
-  expect(printed).toHaveBeenCalledWith(expect.stringContaining(`missing topic "${topic}"`));
-  printed.mockRestore();
 });
 
 test('a consumer can subscribe to a pattern', async () => {

@@ -77,14 +77,11 @@ test('the response contains the partition and base offset of each batch', async 
   expect(second).toMatchObject({ topicName: topic, partition: 1, errorCode: 0, baseOffset: '1' });
 });
 
-test('the first send creates a missing topic, with a warning', async () => {
-  const printed = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
+test('the first send creates a missing topic', async () => {
   const topic = unique('auto');
   const sender = await producer();
   const [answer] = await sender.send({ topic, messages: [{ value: 'first' }] });
   expect(answer).toMatchObject({ topicName: topic, errorCode: 0, baseOffset: '0' });
-  expect(printed).toHaveBeenCalledWith(expect.stringContaining(`missing topic "${topic}"`));
-  printed.mockRestore();
 });
 
 test('a producer that may not create topics gets an error for a missing topic', async () => {

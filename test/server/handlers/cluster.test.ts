@@ -1,4 +1,5 @@
 import { ZERO_UUID } from '../../../src/base/ids';
+import { silentLogger } from '../../../src/platform/logging/logger';
 import type { AnyApi, RequestDraft, RequestOf, ResponseOf } from '../../../src/protocol/api';
 import { AlterConfigs } from '../../../src/protocol/apis/alter-configs';
 import { CreateTopics } from '../../../src/protocol/apis/create-topics';
@@ -14,6 +15,7 @@ import { ApiError, errorName } from '../../../src/protocol/errors';
 import type { RequestContext } from '../../../src/server/context';
 import type { AnyHandler } from '../../../src/server/handler';
 import { handlers } from '../../../src/server/handlers';
+import { LeniencyWarnings } from '../../../src/server/leniency-warnings';
 import type { Services } from '../../../src/server/services';
 import { Session } from '../../../src/server/session';
 import { ControllerHarness } from '../../controller/controller-harness';
@@ -55,6 +57,8 @@ class Node {
       nodeId: 1,
       clusterId: 'cluster',
       clock: { monotonicMs: () => 0, preciseMs: () => 0 },
+      logger: silentLogger,
+      warnings: new LeniencyWarnings('log'),
       listeners: { problemOf: () => undefined },
       image: () => controller.image,
       settings: testSettings({

@@ -87,8 +87,9 @@ export const metadata = serve({
         const isAtOnce = isLikeKafkaJs(context) && services.settings.isLenient('new-topic-at-once');
         if (isAtOnce) {
           const topic = creatable.find((name) => !errors.has(name) && !isInternalTopic(name));
-          if (topic !== undefined)
+          if (topic !== undefined) {
             services.warnings.reportNewTopic(topic, context, services.logger);
+          }
           return respondWith(errors);
         }
         const unknown = creatable.map((name) => [name, Errors.UNKNOWN_TOPIC_OR_PARTITION] as const);
