@@ -6,8 +6,8 @@ import { existsSync } from 'node:fs';
 import { splitList } from '../../base/split-list';
 import type { Properties } from '../../settings/settings';
 import { DEFAULT_MECHANISM, readBootstrapUser } from '../container/redpanda/settings';
-import { getAddressFilePath } from '../container/redpanda/start';
 import { readProperties } from '../shared/properties-file';
+import { getPrivateFilePath } from '../shared/ready-file';
 import { parseSettingPairs } from '../shared/values';
 import { UsageError } from './arguments';
 import type { Environment } from './tool';
@@ -102,7 +102,7 @@ function rejectTlsVariables(env: Environment): void {
 
 /** Reads the `address` and `protocol` of this container's broker. Empty if none has started. */
 function readLocalBroker(env: Environment): Properties {
-  const file = getAddressFilePath(env);
+  const file = getPrivateFilePath(env, 'address');
   return file !== undefined && existsSync(file) ? readProperties(file) : new Map();
 }
 

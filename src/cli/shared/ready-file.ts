@@ -12,3 +12,15 @@ export function writeReadyFile(path: string): void {
   writeSync(fd, `${process.pid}\n`);
   setInterval(() => futimesSync(fd, new Date(), new Date()), TOUCH_INTERVAL_MS).unref();
 }
+
+/**
+ * Returns a path for data that only this container may read or write, or undefined outside the
+ * image. It is next to the ready file, whose directory is in memory and belongs to one container.
+ */
+export function getPrivateFilePath(
+  variables: NodeJS.ProcessEnv,
+  extension: 'secret' | 'passwords' | 'address',
+): string | undefined {
+  const readyFile = variables.OTTLA_READY_FILE;
+  return readyFile ? `${readyFile}.${extension}` : undefined;
+}

@@ -18,8 +18,8 @@ import {
 import { nodePlatform } from '../../../platform/node';
 import { type Address, hostAndPort, isWildcardAddress } from '../../../settings/listeners';
 import { printError } from '../../shared/output';
+import { getPrivateFilePath } from '../../shared/ready-file';
 import { runContainer } from '../command';
-import type { Variables } from '../container';
 import { ALL_INTERFACES } from '../listeners';
 import { formatLogLine, ignoreWriteErrors, printLogLine } from '../log-lines';
 import { DEFAULT_CLUSTER_ID } from '../translate';
@@ -58,15 +58,11 @@ export async function startAsRedpanda(command: readonly string[]): Promise<boole
 }
 
 /**
- * Returns the path of the file that tells `rpk` in this container how to reach the node. Outside
- * the image there is none, because another user could make `rpk` send its password elsewhere.
+ * Tells `rpk` in this container how to reach the node. Outside the image there is no such file,
+ * because another user could make `rpk` send its password elsewhere.
  */
-export function getAddressFilePath({ OTTLA_READY_FILE }: Variables): string | undefined {
-  return OTTLA_READY_FILE ? `${OTTLA_READY_FILE}.address` : undefined;
-}
-
 function writeAddressFile(plan: NodePlan): void {
-  const file = getAddressFilePath(process.env);
+  const file = getPrivateFilePath(process.env, 'address');
   if (file === undefined) return;
   const [listener] = plan.listeners;
   invariant(listener !== undefined, 'the node has a listener');

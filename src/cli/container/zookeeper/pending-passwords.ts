@@ -6,10 +6,11 @@
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import type { KafkaNode } from '../../../broker/node';
 import type { Platform } from '../../../platform/platform';
+import { getPrivateFilePath } from '../../shared/ready-file';
 import type { Variables } from '../container';
 import { findSubstitute, listBrokers, readLocalBrokerPorts } from './find-brokers';
 import { type PendingPassword, parseConnect, sendRequest } from './messages';
-import { getPrivateFilePath, readSecret } from './secret';
+import { readSecret } from './secret';
 
 /**
  * Leaves passwords for a broker that will start in this container, and sends them to the substitute

@@ -7,6 +7,7 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { OperatorError } from '../../../base/operator-error';
+import { getPrivateFilePath } from '../../shared/ready-file';
 import type { Variables } from '../container';
 
 const SECRET_VARIABLE = 'OTTLA_ZOOKEEPER_SECRET';
@@ -55,16 +56,4 @@ export function createLocalSecret(variables: Variables): void {
 /** Derives a key for one purpose, which reveals nothing about the keys for other purposes. */
 export function deriveKey(purpose: string, secret: string): Buffer {
   return createHmac('sha256', secret).update(purpose).digest();
-}
-
-/**
- * Returns a path for confidential data, or undefined outside the image. It is next to the file for
- * the image's health check, whose directory is in memory and belongs to one container.
- */
-export function getPrivateFilePath(
-  variables: Variables,
-  extension: 'secret' | 'passwords',
-): string | undefined {
-  const readyFile = variables.OTTLA_READY_FILE;
-  return readyFile ? `${readyFile}.${extension}` : undefined;
 }
