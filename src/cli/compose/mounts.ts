@@ -66,6 +66,11 @@ export function findHostPath(mounts: readonly Mount[], containerPath: string): s
   return source === undefined ? undefined : join(source, deepest.subpath);
 }
 
+/** Whether the absolute path lies below the target of a mount, which may be a named volume. */
+export function isBelowMount(mounts: readonly Mount[], containerPath: string): boolean {
+  return mounts.some(({ target }) => containerPath.startsWith(`${target}/`));
+}
+
 function readVolume(volume: unknown, { dir, expand }: MountContext): Mount {
   const readText = (value: unknown) => expand(readString('volumes', value));
   const { source, target } = isMap(volume)

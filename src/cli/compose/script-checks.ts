@@ -7,6 +7,7 @@ import { posix } from 'node:path';
 import { OperatorError } from '../../base/operator-error';
 import { type ComposeNode, namesListeners } from './brokers';
 import type { Service } from './file';
+import { isBelowMount } from './mounts';
 import { type Call, findCalls } from './shell';
 import { UNKNOWN } from './shell-words';
 import {
@@ -65,8 +66,7 @@ export function checkScripts(
 /** ottla's defaults take the place of an image's own file, but of no other. */
 function describeMissingFile({ missingFile, service }: ComposeNode): string | undefined {
   if (missingFile === undefined) return undefined;
-  const isInMount = service.mounts.some(({ target }) => missingFile.startsWith(`${target}/`));
-  if (isImageFile(missingFile) && !isInMount) return undefined;
+  if (isImageFile(missingFile) && !isBelowMount(service.mounts, missingFile)) return undefined;
 
   const path = missingFile.replaceAll(UNKNOWN, '…');
   return `ottla cannot find its settings file ${path} in a mount. ${IMAGE_ADVICE}`;

@@ -6,7 +6,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
 import { INIT_SCRIPTS_DIR } from '../container/scripts';
 import type { Service } from './file';
-import { findHostPath } from './mounts';
+import { findHostPath, isBelowMount } from './mounts';
 import { type Call, evaluate, findCalls } from './shell';
 import { UNKNOWN } from './shell-words';
 
@@ -40,7 +40,7 @@ export function findSharedSettings(service: Service): string[] {
   return findWrittenFiles(service)
     .map((path) => posix.resolve(service.workingDir, path))
     .filter((path) => SETTINGS_NAMES.includes(posix.basename(path)))
-    .filter((path) => service.mounts.some(({ target }) => path.startsWith(`${target}/`)));
+    .filter((path) => isBelowMount(service.mounts, path));
 }
 
 /** Whether the path looks like that of a settings file that comes with one of the images. */
