@@ -3,13 +3,12 @@
  * cases are the sizes that docs/reference/storage.md#the-memory-limit promises. The first has
  * larger batches, which fit because they are small on the wire.
  */
-import { deepStrictEqual, ok } from 'node:assert';
+import { ok } from 'node:assert';
 import { randomFillSync } from 'node:crypto';
-import { Channel, channelBuffers } from '../../../src/client/channel';
-import { nodePlatform } from '../../../src/platform/node';
-import { CreateTopics, Produce } from '../../../src/protocol/apis';
+import { Produce } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
+import { type Connection, closeConnections, Node } from '../../apache-kafka/differences/client';
 import { COMMAND } from '../../support/ottla';
 import type { OwnBrokersSuite } from '../../support/suite';
 import { Cgroup, whyNoCgroup } from './cgroup';
@@ -55,11 +54,14 @@ async function fillBroker(load: Load): Promise<void> {
   const server = cgroup.start(process.execPath, args);
   try {
     const port = Number((await server.until(/"bootstrapServers":"[^"]*:(\d+)"/))[1]);
-    const channels = await Promise.all(Array.from({ length: PRODUCERS }, () => connect(port)));
-    await createTopic(channels[0] as Channel, load);
-    await Promise.all(channels.map((channel) => produceUntilFull(channel, batches)));
+    const node = new Node(port);
+    const settings = { 'compression.type': load.target, 'max.message.bytes': '10000000' };
+    await node.createTopic('t', undefined, settings);
+    const connections = await Promise.all(Array.from({ length: PRODUCERS }, () => node.connect()));
+    await Promise.all(connections.map((connection) => produceUntilFull(connection, batches)));
     await server.until(/rejecting records at the memory limit/);
   } finally {
+    closeConnections();
     await server.stop('SIGKILL');
     console.log(`peak memory: ${cgroup.peakMib} of ${load.containerMib} MiB`);
     cgroup.remove();
@@ -73,39 +75,14 @@ function recordsOf({ batchMb, randomPercent }: Load) {
   }));
 }
 
-async function connect(port: number): Promise<Channel> {
-  const channel = await Channel.connect(
-    { ...nodePlatform(), buffers: channelBuffers() },
-    {
-      host: '127.0.0.1',
-      port,
-      clientId: 'memory',
-      connectTimeoutMs: TIMEOUT_MS,
-      requestTimeoutMs: TIMEOUT_MS,
-    },
-  );
-  await channel.fetchApiVersions();
-  return channel;
-}
-
-async function createTopic(channel: Channel, { target }: Load): Promise<void> {
-  const configs = [
-    { name: 'compression.type', value: target },
-    { name: 'max.message.bytes', value: '10000000' },
-  ];
-  const topics = [{ name: 't', numPartitions: 1, replicationFactor: 1, assignments: [], configs }];
-  const response = await channel.request(CreateTopics, 5, { topics, timeoutMs: TIMEOUT_MS });
-  deepStrictEqual(response.topics[0]?.errorCode, Errors.NONE);
-}
-
 /** Sends the batches in turn, until the broker has rejected all of them in a row. */
-async function produceUntilFull(channel: Channel, batches: readonly Buffer[]): Promise<void> {
+async function produceUntilFull(connection: Connection, batches: readonly Buffer[]): Promise<void> {
   for (let isFull = false; !isFull; ) {
     isFull = true;
     for (const records of batches) {
       const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }];
       const request = { acks: -1, timeoutMs: TIMEOUT_MS, topicData };
-      const { responses } = await channel.request(Produce, 9, request);
+      const { responses } = await connection.ask(Produce, request, 9);
       const errorCode = responses[0]?.partitionResponses[0]?.errorCode;
       if (errorCode === Errors.NONE) isFull = false;
       else ok(errorCode === Errors.POLICY_VIOLATION, `Produce failed with error ${errorCode}`);

@@ -2,8 +2,8 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { run } from '../../../../compat-tests/support/process';
+import { ROOT } from '../../../support/root';
 
-const ROOT = join(__dirname, '../../../..');
 const { dependencies } = require('../../../../package.json');
 
 /** The worker thread compresses the larger value. */
