@@ -98,7 +98,7 @@ export async function runCluster(options: ClusterOptions): Promise<void> {
   const settings = readSettings(options);
   const storedCluster = readCluster(dir, options);
   const cluster = storedCluster ?? (await createCluster(dir, options, platform));
-  lockUntilExit(dir, platform);
+  lockClusterDir(dir, platform);
   if (storedCluster === undefined) writeCluster(dir, cluster);
   const services = await chooseServicePorts(cluster, settings, options, platform);
 
@@ -124,8 +124,11 @@ export async function runCluster(options: ClusterOptions): Promise<void> {
   if (options['stop-at-eof']) stopAtEof(supervisor);
 }
 
-/** A second cluster would overwrite the files of the nodes, and then fail on their ports. */
-function lockUntilExit(dir: string, { disk }: Platform): void {
+/**
+ * Holds the lock until the process exits. A second cluster would overwrite the files of the nodes,
+ * and then fail on their ports.
+ */
+function lockClusterDir(dir: string, { disk }: Platform): void {
   mkdirSync(dir, { recursive: true });
   if (disk.lock(join(dir, '.lock')) === undefined) throw new DirLockedError(dir, '--data');
 }

@@ -43,8 +43,8 @@ export class MemoryCheck {
   }
 
   /**
-   * `batch` has passed `checkFraming`. Always ask after the validation, which can make it far
-   * larger than in the request.
+   * `batch` has passed `checkFraming`. A caller that asks before the validation must ask again
+   * after it, because the batch can then be far larger than in the request.
    */
   accepts(partition: Partition, batch: Buffer, { clientId }: RequestContext): boolean {
     const mayWrite =
