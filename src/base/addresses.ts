@@ -3,6 +3,9 @@
 /** The highest TCP port. */
 export const MAX_PORT = 65_535;
 
+/** Kafka's usual port for clients. */
+export const DEFAULT_PORT = 9092;
+
 /** A listener with this port gets whichever port is free. */
 export const ANY_FREE_PORT = 0;
 

@@ -20,10 +20,10 @@ export class DirLockedError extends InUseError {
 }
 
 /**
- * For callers that have derived `log.dirs` from `option`: makes a DirLockedError advise that
- * option instead. Returns other errors unchanged.
+ * For a node whose `log.dirs` does not come from the user's settings: makes a DirLockedError advise
+ * the option `dataDir` instead. Returns other errors unchanged.
  */
-export function adviseDirOption(error: unknown, option: Text): unknown {
-  const advisesLogDirs = error instanceof DirLockedError && error.option === 'log.dirs';
-  return advisesLogDirs ? new DirLockedError(error.dir, option) : error;
+export function adviseDataDir(error: unknown): unknown {
+  if (!(error instanceof DirLockedError) || error.option !== 'log.dirs') return error;
+  return new DirLockedError(error.dir, (language) => language.formatName('dataDir'));
 }

@@ -1,7 +1,6 @@
 /**
- * Implements `--user`, `--users-file` and `--tls`: chooses the credentials, and writes the files
- * that clients connect with. The next start reads these files, so that passwords and certificates
- * stay the same.
+ * Writes the files that the clients of a command's broker connect with. The next start reads these
+ * files, so that passwords and certificates stay the same.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,29 +9,18 @@ import { tmpdir } from 'node:os';
 import { join, relative, resolve, sep } from 'node:path';
 import { invariant } from '../base/invariant';
 import { errorMessage } from '../base/system-error';
-import { UNITS_MS, wallMs } from '../base/times';
+import { UNITS_MS } from '../base/times';
 import { logDirs } from '../broker/format/log-dirs';
-import {
-  type ClientAccess,
-  clientProperties,
-  parseGrants,
-  passwordIn,
-  randomPassword,
-  resolvePasswords,
-} from '../broker/plan/client-access';
+import { type ClientAccess, clientProperties, passwordIn } from '../broker/plan/client-access';
 import { type NodePlan, toSettings } from '../broker/plan/node-plan';
 import type { GeneratedCertificate } from '../platform/crypto/generate-certificate';
-import { nodeDisk } from '../platform/disk/node-disk';
 import type { Platform } from '../platform/platform';
-import { isWildcardAddress } from '../settings/listeners';
-import { type Properties, Settings } from '../settings/settings';
-import type { StartOptions } from './commands/start-options';
+import { Settings } from '../settings/settings';
+import { createClientAccess } from '../testing/embed/client-security';
+import type { NodeOptions, NodeSetup } from '../testing/embed/node-setup';
+import { parseUsers } from '../testing/options/values';
 import { ExitError, isSystemError, USAGE } from './shared/output';
 import { readProperties, writePrivateFile, writeProperties } from './shared/properties-file';
-
-/** A start that generates no certificate does not pay for loading this code. */
-const loadGenerator = (): typeof import('../platform/crypto/generate-certificate') =>
-  require('../platform/crypto/generate-certificate');
 
 /** The paths that `writeClientFiles` has written. `--json` prints these fields. */
 export interface ClientFiles {
@@ -45,6 +33,8 @@ export interface ClientFiles {
 /** The credentials of clients, and the directory for their files. */
 export interface StoredAccess extends ClientAccess {
   readonly dir: string;
+  /** The users who get a file. Those of `usersFile` already know their passwords. */
+  readonly users: readonly string[];
 }
 
 /** A certificate is replaced this long before it expires. */
@@ -52,48 +42,35 @@ const RENEWAL_MARGIN_MS = 90 * UNITS_MS.d;
 /** Contains the broker's private key, followed by its certificate. */
 const SERVER_FILE = 'server.pem';
 const CA_FILE = 'ca.pem';
-/** Matches the settings of key stores and trust stores, also with the prefix of a listener. */
-const STORE_SETTING = /\bssl\.(key|trust)store\./;
 
 /**
- * Chooses the passwords, ACLs and certificate that the options ask for, or returns undefined if
- * they ask for none. `getLocalHost` returns this machine's address. Throws an ExitError or an
- * OperatorError if the options are invalid or contradict the plan, or if a file is unusable.
+ * Calls `createClientAccess` with the secrets in the files. Throws an ExitError or an OperatorError
+ * if the options are invalid or contradict the plan, or if a file is unusable.
  */
 export function prepareClientAccess(
-  options: StartOptions,
-  plan: NodePlan,
+  options: NodeOptions,
+  setup: NodeSetup,
   platform: Platform,
-  getLocalHost: () => string,
 ): StoredAccess | undefined {
-  const { user: users = [], 'users-file': usersFile, acls, tls = false } = options;
+  const { usersFile, acls, tls = false } = options;
+  const users = [...parseUsers(options.users).keys()];
   if (users.length === 0 && usersFile === undefined && acls === undefined && !tls) return undefined;
 
-  const properties = toSettings(plan);
-  if (tls) checkNoStoreSettings(properties);
   checkUserNames(users);
-  const dir = prepareDirectory(options, properties);
-
-  const passwords = resolvePasswords(choosePasswords(options, dir, platform), properties, platform);
-  if (passwords.size === 0 && usersFile !== undefined) {
-    throw new ExitError(USAGE, `ottla: ${usersFile} contains no users: write name=password.`);
-  }
-  const nodePassword = randomPassword(platform.random);
-  const access = { passwords, grants: parseGrants(acls, passwords), nodePassword, dir };
-  if (!tls) return access;
-  return { ...access, certificate: chooseCertificate(dir, plan, getLocalHost) };
+  const dir = prepareDirectory(options, setup.plan, platform);
+  const access = createClientAccess(options, setup, platform, {
+    passwords: readPasswords(users, usersFile, dir),
+    readCertificate: (hosts) => readReusableCertificate(dir, hosts),
+  });
+  return access && { ...access, dir, users };
 }
 
 /**
- * Writes the certificates, and a properties file for each `--user`. Call it after the node has
+ * Writes the certificates, and a properties file for each user. Call it after the node has
  * started, because its first start creates the directory.
  */
-export function writeClientFiles(
-  { user: users = [] }: StartOptions,
-  access: StoredAccess,
-  bootstrapServers: string,
-): ClientFiles {
-  const { certificate, dir } = access;
+export function writeClientFiles(access: StoredAccess, bootstrapServers: string): ClientFiles {
+  const { certificate, dir, users } = access;
   const caFile = join(dir, CA_FILE);
   if (certificate !== undefined) {
     writePrivateFile(join(dir, SERVER_FILE), certificate.key + certificate.certificate);
@@ -115,93 +92,72 @@ export function shortenPath(path: string): string {
   return firstSegment === '..' ? path : relativePath;
 }
 
-function checkNoStoreSettings(properties: Properties): void {
-  const setting = [...properties.keys()].find((name) => STORE_SETTING.test(name));
-  if (setting === undefined) return;
-  throw new ExitError(
-    USAGE,
-    `ottla: --tls generates its own certificates: remove either --tls or ${setting}.`,
-  );
-}
-
 /** Each name becomes part of a file name. */
 function checkUserNames(users: readonly string[]): void {
   const invalidName = users.find((user) => !/^[\w.@-]+$/.test(user));
   if (invalidName !== undefined) {
     throw new ExitError(
       USAGE,
-      `ottla: --user needs a name of letters, digits and . @ _ -, not '${invalidName}'.`,
+      `ottla: a user needs a name of letters, digits and . @ _ -, not '${invalidName}'.`,
     );
   }
   // On Windows and macOS, `alice` and `Alice` would share a file, and then a password.
   if (new Set(users.map((user) => user.toLowerCase())).size < new Set(users).size) {
-    throw new ExitError(USAGE, 'ottla: the names of --user must differ in more than case.');
+    throw new ExitError(USAGE, 'ottla: the names of users must differ in more than case.');
   }
 }
 
-/** Returns the directory of `--client-files`, or else the data directory or a temporary one. */
-function prepareDirectory(options: StartOptions, properties: Properties): string {
-  const requestedDir = options['client-files'];
-  if (requestedDir !== undefined) {
+/** Returns the directory of `clientFiles`, or else the data directory or a temporary one. */
+function prepareDirectory(
+  { clientFiles, dataDir, isInMemory }: NodeOptions,
+  plan: NodePlan,
+  { disk }: Platform,
+): string {
+  if (clientFiles !== undefined) {
     try {
-      mkdirSync(requestedDir, { recursive: true });
+      mkdirSync(clientFiles, { recursive: true });
     } catch (error) {
-      throw new ExitError(USAGE, `ottla: cannot use --client-files: ${errorMessage(error)}.`);
+      throw new ExitError(
+        USAGE,
+        ({ formatName }) =>
+          `ottla: cannot use ${formatName('clientFiles')}: ${errorMessage(error)}.`,
+      );
     }
-    return resolve(requestedDir);
+    return resolve(clientFiles);
   }
+  if (dataDir !== undefined) return resolve(dataDir);
 
-  // A node in memory has no data directory.
-  if (options.memory) {
+  if (isInMemory) {
     const temporaryDir = mkdtempSync(join(tmpdir(), 'ottla-clients-'));
     process.once('exit', () => rmSync(temporaryDir, { recursive: true, force: true }));
     return temporaryDir;
   }
 
-  const [dataDir] = logDirs(nodeDisk(), new Settings(properties)).all;
-  invariant(dataDir !== undefined, 'a node has a log directory');
-  return dataDir;
+  const [logDir] = logDirs(disk, new Settings(toSettings(plan))).all;
+  invariant(logDir !== undefined, 'a node has a log directory');
+  return logDir;
 }
 
-/** Gives each user the password from the options, that of the last start, or else a new one. */
-function choosePasswords(
-  options: StartOptions,
+/** Returns the passwords of `usersFile`, and for the other `users` those of the last start. */
+function readPasswords(
+  users: readonly string[],
+  usersFile: string | undefined,
   dir: string,
-  { random }: Platform,
 ): Map<string, string> {
-  const { user: users = [], 'users-file': usersFile } = options;
-  const filePasswords: Properties = usersFile === undefined ? new Map() : readProperties(usersFile);
-  const passwords = new Map<string, string>();
+  const passwords = new Map(usersFile === undefined ? [] : readProperties(usersFile));
+  if (usersFile !== undefined && passwords.size === 0 && users.length === 0) {
+    throw new ExitError(USAGE, `ottla: ${usersFile} contains no users: write name=password.`);
+  }
   for (const user of users) {
     const file = getUserFile(dir, user);
-    const lastPassword = existsSync(file) ? passwordIn(readProperties(file)) : undefined;
-    const password = options.passwords?.get(user) ?? filePasswords.get(user) ?? lastPassword;
-    passwords.set(user, password ?? randomPassword(random));
-  }
-  // The users of the file come last, because an application gets the login of the first user.
-  for (const [user, password] of filePasswords) {
-    if (!passwords.has(user)) passwords.set(user, password);
+    if (passwords.has(user) || !existsSync(file)) continue;
+    const lastPassword = passwordIn(readProperties(file));
+    if (lastPassword !== undefined) passwords.set(user, lastPassword);
   }
   return passwords;
 }
 
 const getUserFile = (dir: string, user: string): string => join(dir, `client-${user}.properties`);
-
-/** Reuses or generates a certificate for loopback and the hosts of all listeners. */
-function chooseCertificate(
-  dir: string,
-  plan: NodePlan,
-  getLocalHost: () => string,
-): GeneratedCertificate {
-  const listenerHosts = [...plan.advertised, ...plan.listeners].map(({ host }) =>
-    isWildcardAddress(host) ? getLocalHost() : host,
-  );
-  const hosts = [...new Set([...listenerHosts, 'localhost', '127.0.0.1', '::1'])];
-  return (
-    readReusableCertificate(dir, hosts) ??
-    loadGenerator().generateCertificate(hosts, wallMs(Date.now()))
-  );
-}
 
 /**
  * Returns the certificate of an earlier start, unless it expires soon, lacks one of `hosts`, or

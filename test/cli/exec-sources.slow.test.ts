@@ -173,7 +173,7 @@ test.each([
     ['--nodes', '2', '--port', '9092,9092'],
     /'port' needs one port, or a different one for each of 2/,
   ],
-  [['--nodes', '3', '--host', '0.0.0.0'], /with --nodes the host is localhost/],
+  [['--nodes', '3', '--host', '0.0.0.0'], /the host is localhost: remove '--host'/],
 ])('%j is rejected, and the command does not run', async (options, message) => {
   place.write('secure.yml', compose(19_092, 'SASL_PLAINTEXT'));
   expect(await place.run('exec', ...options, '--', process.execPath, '-p', '1')).toMatchObject({

@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util';
 import { BROKER_FLAGS, parseFlags } from '../../src/cli/exec/flags';
 import { inheritOptions } from '../../src/cli/exec/merge';
-import { planTopics } from '../../src/testing/embed/topics';
+import { planTopics } from '../../src/testing/embed/plan-topics';
 import type { BrokerOptions } from '../../src/testing/options/types';
 import { collectSettings, parseUsers } from '../../src/testing/options/values';
 

@@ -2,7 +2,7 @@ import { startNode } from '../../src/broker/start-node';
 import { workerFile } from '../../src/broker/worker-file';
 import { runAdmin } from '../../src/cli/admin/run';
 import { TOPICS } from '../../src/cli/admin/topics';
-import type { StartOptions } from '../../src/cli/commands/start-options';
+import type { StartFlags } from '../../src/cli/commands/start-options';
 import { formatBanner } from '../../src/cli/start/banner';
 import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import { createLogger } from '../../src/platform/logging/logger';
@@ -23,7 +23,7 @@ const log = createLogger((level, event, fields) => {
   if (level === 'warn') warnings.push({ event, ...fields });
 });
 
-async function read(options: StartOptions, variables: NodeJS.ProcessEnv = {}) {
+async function read(options: StartFlags, variables: NodeJS.ProcessEnv = {}) {
   warnings = [];
   return Object.fromEntries(await propertiesOf(options, variables, log));
 }
@@ -112,7 +112,7 @@ test('flags override --set, which overrides variables, which override the file',
   const file = fileWith('node.id=2');
   const sources = [{ file }, { env: true }, { set: ['node.id=4'] }, { 'node-id': '5' }];
   for (const [index] of sources.entries()) {
-    const options: StartOptions = Object.assign({}, ...sources.slice(0, index + 1));
+    const options: StartFlags = Object.assign({}, ...sources.slice(0, index + 1));
     const properties = await propertiesOf(options, { KAFKA_BROKER_ID: '3' }, log);
     expect(new Settings(properties).nodeId).toBe(2 + index);
   }
@@ -152,7 +152,7 @@ test('a node of a cluster keeps its listeners and the replication factors of Kaf
   expect(warnings).toMatchObject([{ hosts: ['broker', 'other'] }]);
 });
 
-test.each<[StartOptions, string, string]>([
+test.each<[StartFlags, string, string]>([
   [{ port: '5' }, 'PLAINTEXT://:1,OUT://:5,CONTROLLER://:3', 'localhost:5'],
   [{ port: '3' }, 'PLAINTEXT://:1,OUT://:3,CONTROLLER://:0', 'localhost:3'],
   [{ host: '::1' }, 'PLAINTEXT://[::1]:1,OUT://[::1]:2,CONTROLLER://[::1]:3', '[::1]:2'],
@@ -191,7 +191,7 @@ test('the startup banner names the directory, and commands with the address of t
   );
 });
 
-test.each<[string, () => StartOptions, string | undefined]>([
+test.each<[string, () => StartFlags, string | undefined]>([
   ['no source', () => ({}), '0'],
   ['a file with a few settings', () => ({ file: fileWith('num.partitions=3') }), '0'],
   ['--strict', () => ({ strict: true }), undefined],

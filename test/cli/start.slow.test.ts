@@ -210,7 +210,7 @@ describe('ottla start exits with code 2 and explains why', () => {
       ].join('\n'),
     );
     expect(await errorOf('cluster.properties', '--memory')).toMatch(
-      /--memory is only for single nodes, but cluster\.properties has other nodes/,
+      /cluster\.properties has other nodes, but a node in memory cannot join them/,
     );
   });
 

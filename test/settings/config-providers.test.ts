@@ -2,8 +2,9 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { planOf } from '../../src/broker/plan/node-plan';
 import { prepareClientAccess } from '../../src/cli/client-files';
+import { toNodeOptions } from '../../src/cli/commands/start-options';
 import { createClusterClient } from '../../src/cli/shared/connect';
-import { planComposeNodes, readComposeFile } from '../../src/cli/start/compose';
+import { planClusters } from '../../src/cli/start/sources';
 import { startBroker, startCluster } from '../../src/index';
 import { nodeFiles, nodePlatform } from '../../src/platform/node';
 import { resolvePlaceholders } from '../../src/settings/config-providers';
@@ -165,19 +166,21 @@ describe('every source of settings', () => {
       KAFKA_DELEGATION_TOKEN_SECRET_KEY: '$${env:PASSWORD}',
     };
     const text = JSON.stringify({ services: { kafka: { image: 'apache/kafka', environment } } });
-    const compose = await readComposeFile(
-      { file: file('compose.yml', text) },
-      variables,
-      platform.log,
-    );
-    const [node] = (await planComposeNodes(compose, {}, platform)).flat();
+    const options = toNodeOptions({ file: file('compose.yml', text) });
+    const [node] = (await planClusters(options, { ...platform, variables })).flat();
     expect(node?.plan.settings.get(SECRET)).toBe('own');
   });
 
   test('--users-file uses the providers of the node', async () => {
-    const options = { 'users-file': file('users', 'alice=${env:OTTLA_TEST_PASSWORD}') };
+    const options = toNodeOptions({
+      'users-file': file('users', 'alice=${env:OTTLA_TEST_PASSWORD}'),
+    });
     const access = async (set: string[]) =>
-      prepareClientAccess(options, planOf(await setup({ set })), platform, () => 'localhost');
+      prepareClientAccess(
+        options,
+        { plan: planOf(await setup({ set })), localHost: () => 'localhost' },
+        platform,
+      );
     expect((await access(lines(ENV)))?.passwords.get('alice')).toBe('hunter2');
     await expect(access([])).rejects.toThrow('The password of alice has a placeholder');
   });

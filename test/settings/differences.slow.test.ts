@@ -482,7 +482,7 @@ describe('the defaults that make tests fast', () => {
 
   test('apply to startBroker() and, with large internal topics, to startCluster()', async () => {
     expect(await valuesOf(startBroker())).toEqual(FAST);
-    expect(await valuesOf(startCluster({ nodes: 1 }))).toEqual({
+    expect(await valuesOf(startCluster({ nodes: 2 }))).toEqual({
       ...FAST,
       'metadata.max.retention.bytes': '104857600',
       'offsets.topic.num.partitions': '50',

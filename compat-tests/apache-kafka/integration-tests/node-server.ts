@@ -11,10 +11,10 @@ import { createInterface } from 'node:readline';
 import { OperatorError } from '../../../src/base/operator-error';
 import type { KafkaNode } from '../../../src/broker/node';
 import { workerFile } from '../../../src/broker/worker-file';
-import { parseStartArgs } from '../../../src/cli/commands/start-options';
+import { parseStartArgs, toNodeOptions } from '../../../src/cli/commands/start-options';
 import { ExitError, reportCrash } from '../../../src/cli/shared/output';
 import { runNodes } from '../../../src/cli/start/run';
-import { planNode, readSources } from '../../../src/cli/start/setup';
+import { planClusters } from '../../../src/cli/start/sources';
 import { nodePlatform } from '../../../src/platform/node';
 import type { Platform } from '../../../src/platform/platform';
 
@@ -32,17 +32,19 @@ const COMMANDS = {
 
   /** Does what `ottla start FILE` does, except for printing and handling signals. */
   async start(key: string, file: string, jaasFile: string | null): Promise<void> {
-    const options = parseStartArgs([file, ...startArgs, ...(jaasFile ? ['--env'] : [])]);
-    ok(options);
+    const flags = parseStartArgs([file, ...startArgs, ...(jaasFile ? ['--env'] : [])]);
+    ok(flags);
+    const options = toNodeOptions(flags);
     const variables = jaasFile
       ? { KAFKA_OPTS: `-Djava.security.auth.login.config=${jaasFile}` }
       : {};
     const platform: Platform = {
       ...nodePlatform({ level: 'info', workerFile }),
+      variables,
       getDefaultUser: (listener) => users.get(key)?.[listener],
     };
-    const plan = planNode(options, await readSources(options, variables, platform.log));
-    const { clusters, failed } = await runNodes([[{ plan, variables }]], options, platform);
+    const setups = await planClusters(options, platform);
+    const { clusters, failed } = await runNodes(setups, options, platform);
     failed.catch(crash);
     const node = clusters[0]?.[0]?.host.node;
     ok(node);

@@ -95,11 +95,16 @@ const nodeTest: EntryPoint = {
 
 export const NODE_ENTRY_POINTS: readonly EntryPoint[] = [
   library,
-  { ...library, name: 'startBroker() with process', baseOptions: { control: true, process: true } },
+  {
+    ...library,
+    name: 'startBroker() with process',
+    baseOptions: { control: true, process: true },
+    lacks: ['onLog'],
+  },
   defineLibrary('startCluster'),
   exec,
   startTest,
-  // The commands, and so all runners, start a cluster with other code than a single node.
+  // A cluster is planned with other code than a single node.
   {
     ...startTest,
     name: 'ottla start --test --nodes 2',

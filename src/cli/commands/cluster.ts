@@ -5,7 +5,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { MAX_PORT } from '../../base/addresses';
+import { DEFAULT_PORT, MAX_PORT } from '../../base/addresses';
 import { DirLockedError } from '../../base/dir-locked-error';
 import type { NodeId } from '../../base/ids';
 import { invariant } from '../../base/invariant';
@@ -34,7 +34,7 @@ import {
 import { ExitError, printLine, USAGE } from '../shared/output';
 import { readProperties, writeProperties } from '../shared/properties-file';
 import { stopAtEof } from '../shared/signals';
-import { DEFAULT_PORT, parseInteger, parseSettingPairs } from '../shared/values';
+import { parseInteger, parseSettingPairs } from '../shared/values';
 import { type ReadyNode, Supervisor } from '../supervisor';
 import { type OptionValues, START_OPTIONS, toHttpSettings } from './start-options';
 

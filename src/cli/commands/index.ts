@@ -19,7 +19,7 @@ import { CLUSTER_OPTIONS, type ClusterOptions, runCluster } from './cluster';
 import { addLogCommands } from './log';
 import { READY_OPTIONS, type ReadyOptions, runReady } from './ready';
 import { runStart } from './start';
-import { START_OPTIONS, type StartOptions } from './start-options';
+import { START_OPTIONS, type StartFlags } from './start-options';
 import { TEST_OPTIONS } from './start-test';
 
 export type ImportYargs = () => Promise<{ readonly default: (args: readonly string[]) => Argv }>;
@@ -47,7 +47,7 @@ const COMMANDS: readonly Command[] = [
     usage: 'start [file]',
     description: 'run a node',
     configure: addStartOptions,
-    run: (argv) => runStart(argv as StartOptions),
+    run: (argv) => runStart(argv as StartFlags),
   },
   {
     usage: 'exec',

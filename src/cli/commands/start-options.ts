@@ -1,5 +1,7 @@
 /** Declares and parses the options of `ottla start`. `cluster` and `exec` share some of them. */
 import { parseArgs } from 'node:util';
+import { toKebabCase } from '../../base/kebab-case';
+import { type Language, NODE } from '../../base/language';
 import { splitList } from '../../base/split-list';
 import type { PlannedTopic } from '../../broker/plan/node-plan';
 import {
@@ -9,8 +11,15 @@ import {
   REGISTRY_HOST,
   REGISTRY_PORT,
 } from '../../settings/http-port';
+import type { NodeOptions } from '../../testing/embed/node-setup';
 import { ExitError, USAGE } from '../shared/output';
-import { MAX_PARTITIONS, parseInteger, parsePort } from '../shared/values';
+import {
+  MAX_PARTITIONS,
+  parseInteger,
+  parseOptionalInteger,
+  parsePort,
+  parseSettingPairs,
+} from '../shared/values';
 
 /** `parseArgs` and yargs have different names for an option that can be repeated. */
 type Repeatable = { multiple: true } | { array: true };
@@ -19,16 +28,10 @@ type Value<Option> = Option extends { type: 'boolean' } ? boolean : TextValue<Op
 /** The values for a table of options, as the user typed them. */
 export type OptionValues<Table> = { readonly [Name in keyof Table]?: Value<Table[Name]> };
 
-/** The arguments of `ottla start`. A test broker also sets fields for which there is no flag. */
-export type StartOptions = OptionValues<typeof START_OPTIONS> & {
+/** The arguments of `ottla start`. */
+export type StartFlags = OptionValues<typeof START_OPTIONS> & {
   /** The path of a properties file or a compose file. */
   readonly file?: string;
-  /** The option `acls` of a test broker. */
-  readonly acls?: readonly string[];
-  /** Replaces `--topics`, which cannot express the settings of a topic. */
-  readonly plannedTopics?: readonly PlannedTopic[];
-  /** Passwords for the names in `--user`. The missing ones are generated. */
-  readonly passwords?: ReadonlyMap<string, string | undefined>;
 };
 
 /** Both `parseArgs` and yargs, which prints the help, read this table. */
@@ -69,10 +72,19 @@ export const START_OPTIONS = {
   'stop-at-eof': { type: 'boolean', describe: 'shut down cleanly when standard input closes' },
 } as const;
 
+/** The flags whose names do not follow from those of their options. */
+const FLAG_NAMES: Readonly<Record<string, string>> = { dataDir: 'data', users: 'user' };
+
+/** For the errors with which `ottla start` fails to start. They name only options of the broker. */
+export const START_LANGUAGE: Language = {
+  ...NODE,
+  formatName: (name) => `--${FLAG_NAMES[name] ?? toKebabCase(name)}`,
+};
+
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 
 /** Parses the arguments after `start`. Returns undefined if they are invalid or ask for help. */
-export function parseStartArgs(args: readonly string[]): StartOptions | undefined {
+export function parseStartArgs(args: readonly string[]): StartFlags | undefined {
   try {
     const { values, positionals } = parseArgs({
       args: [...args],
@@ -88,15 +100,54 @@ export function parseStartArgs(args: readonly string[]): StartOptions | undefine
   }
 }
 
-/** Whether the file argument names a docker-compose file, judging by its extension. */
-export const isComposeFile = (file: string | undefined): boolean =>
-  file !== undefined && /\.ya?ml$/i.test(file);
+/**
+ * Converts the flags to the options that test brokers have too. Throws ExitError if a value is
+ * invalid, or if flags contradict each other.
+ */
+export function toNodeOptions(flags: StartFlags): NodeOptions {
+  const { port, memory = false, data, durable, 'node-id': nodeId } = flags;
+  if (memory && data !== undefined) {
+    throw new ExitError(USAGE, 'ottla: --data and --memory cannot be used together.');
+  }
+  if (memory && durable) {
+    throw new ExitError(USAGE, 'ottla: --durable and --memory cannot be used together.');
+  }
+  // A password in an argument would be visible to all users of the machine.
+  if (flags.user?.some((name) => name.includes('='))) {
+    throw new ExitError(USAGE, 'ottla: --user needs a name. For passwords, use --users-file.');
+  }
+
+  const settings = new Map([...parseSettingPairs(flags.set ?? []), ...toHttpSettings(flags)]);
+  if (durable) settings.set('log.flush.interval.messages', '1');
+  const options = {
+    isForTests: false,
+    isInMemory: memory,
+    file: flags.file,
+    env: flags.env,
+    settings: Object.fromEntries(settings),
+    topics: parseTopicLists(flags.topics),
+    port: port === undefined ? undefined : parsePort('--port', port),
+    host: flags.host,
+    advertisedHost: flags['advertised-host'],
+    nodeId: parseOptionalInteger('--node-id', nodeId),
+    dataDir: data,
+    strict: flags.strict,
+    users: flags.user,
+    usersFile: flags['users-file'],
+    tls: flags.tls,
+    clientFiles: flags['client-files'],
+    control: flags.control,
+    logLevel: parseLogLevel(flags['log-level'] ?? 'warn'),
+  } satisfies { [Name in keyof NodeOptions]: NodeOptions[Name] | undefined };
+  // The type allows only missing fields, but its readers treat undefined ones alike.
+  return options as NodeOptions;
+}
 
 /**
  * Converts `--http-port`, `--no-http`, `--console` and `--registry-port` to settings. Throws
  * ExitError if a port is invalid, or if the flags contradict each other.
  */
-export function toHttpSettings(options: StartOptions): Map<string, string> {
+export function toHttpSettings(options: StartFlags): Map<string, string> {
   const { 'http-port': httpPort, 'registry-port': registryPort, host } = options;
   const settings = new Map<string, string>();
   if (httpPort !== undefined) settings.set(HTTP_PORT, String(parsePort('--http-port', httpPort)));

@@ -25,6 +25,7 @@ export const TEST_OPTIONS = {
   },
   'several-workers': { type: 'boolean', describe: 'The --runner has more than one worker.' },
   shared: { type: 'string', describe: 'All workers of the --runner with this id share a broker.' },
+  json: { type: 'boolean', describe: 'A start error is a line of JSON too, as with --runner.' },
   language: {
     type: 'string',
     describe: 'Start errors and warnings use the names of node (the default), python or java.',
@@ -35,13 +36,14 @@ type Flags = FlagValues & {
   readonly runner?: string;
   readonly 'several-workers'?: boolean;
   readonly shared?: string;
+  readonly json?: boolean;
   readonly language?: string;
 };
 
 /** These presets implement `shared` and `resetBeforeEach`, and pass them here for validation. */
 const PRESET_RUNNERS = ['jest', 'vitest', 'node:test'];
 /** `--test` does what these flags do, so it accepts and ignores them. */
-const IMPLIED_FLAGS = ['--memory', '--control', '--json', '--stop-at-eof'];
+const IMPLIED_FLAGS = ['--memory', '--control', '--stop-at-eof'];
 const SENTENCE_END = /\.(?:\s|$)/;
 const STDIN_FD = 0;
 
@@ -70,7 +72,7 @@ export async function runStartTest(args: readonly string[]): Promise<void> {
     broker = await startBroker(flags);
   } catch (error) {
     // A runner shows the error as that of a test, so it must not be mixed with the log.
-    const print = flags.runner === undefined ? printError : printErrorAsJson;
+    const print = flags.json || flags.runner !== undefined ? printErrorAsJson : printError;
     process.exit(reportFailure(error, print));
   }
   printLine(JSON.stringify(broker.readyLine));

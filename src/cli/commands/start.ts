@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { invariant } from '../../base/invariant';
+import { setOutputLanguage } from '../../base/language';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
 import { logDirs } from '../../broker/format/log-dirs';
 import { toSettings } from '../../broker/plan/node-plan';
@@ -24,31 +25,31 @@ import { writeReadyFile } from '../shared/ready-file';
 import { exitOnFailure, stopAtEof, stopOnSignals } from '../shared/signals';
 import { runNodes } from '../start/run';
 import type { Deployment, RunningNode, TestBroker } from '../start/run-embedded';
-import { type NodeSetup, planNode, readSources } from '../start/setup';
-import { isComposeFile, parseLogLevel, type StartOptions } from './start-options';
+import { planClusters } from '../start/sources';
+import { START_LANGUAGE, type StartFlags, toNodeOptions } from './start-options';
 
 /** Outside a terminal, a single node prints no banner, and starts faster without loading it. */
 const loadBanner = (): typeof import('../start/banner') => require('../start/banner');
 
 /** Starts the nodes and prints their addresses. They keep running after this has resolved. */
-export async function runStart(options: StartOptions): Promise<void> {
-  const platform = nodePlatform({
-    level: parseLogLevel(options['log-level'] ?? 'warn'),
-    workerFile,
-  });
-  const setups = await planClusters(options, platform);
+export async function runStart(flags: StartFlags): Promise<void> {
+  const options = toNodeOptions(flags);
+  const platform = nodePlatform({ level: options.logLevel ?? 'warn', workerFile });
+  const setups = await planClusters(options, platform).catch(rethrowWithFlags);
 
   const signals = stopOnSignals();
-  if (options['stop-at-eof']) stopAtEof(signals);
-  const deployment = await startAndKeepAlive(() => runNodes(setups, options, platform));
+  if (flags['stop-at-eof']) stopAtEof(signals);
+  const deployment = await startAndKeepAlive(() => runNodes(setups, options, platform)).catch(
+    rethrowWithFlags,
+  );
   exitOnFailure(deployment);
 
   if (setups.flat().length === 1) {
-    await finishSingleNodeStart(deployment, options, platform);
+    await finishSingleNodeStart(deployment, flags, platform);
   } else {
-    if (isInteractive(options)) await openDefaultHttpPorts(deployment, platform.log);
+    if (isInteractive(flags)) await openDefaultHttpPorts(deployment, platform.log);
     const { formatClustersJson, formatClusters } = loadBanner();
-    printLine(options.json ? formatClustersJson(deployment) : formatClusters(deployment));
+    printLine(flags.json ? formatClustersJson(deployment) : formatClusters(deployment));
   }
   signals.onNodeStarted(deployment);
 
@@ -57,17 +58,10 @@ export async function runStart(options: StartOptions): Promise<void> {
   if (readyFile && !existsSync(readyFile)) writeReadyFile(readyFile);
 }
 
-/** Returns the nodes of each cluster. Only a compose file can describe more than one node. */
-async function planClusters(options: StartOptions, platform: Platform): Promise<NodeSetup[][]> {
-  const variables = process.env;
-  if (!isComposeFile(options.file)) {
-    const sources = await readSources(options, variables, platform.log);
-    return [[{ plan: planNode(options, sources), variables }]];
-  }
-  // A start without a compose file does not pay for loading this code.
-  const planner: typeof import('../start/compose') = require('../start/compose');
-  const compose = await planner.readComposeFile(options, variables, platform.log);
-  return planner.planComposeNodes(compose, options, platform);
+/** This error is about the user's flags. A running broker's warnings are about calls of helpers. */
+function rethrowWithFlags(error: unknown): never {
+  setOutputLanguage(START_LANGUAGE);
+  throw error;
 }
 
 /**
@@ -76,28 +70,27 @@ async function planClusters(options: StartOptions, platform: Platform): Promise<
  */
 async function finishSingleNodeStart(
   deployment: Deployment,
-  options: StartOptions,
+  flags: StartFlags,
   { disk, log }: Platform,
 ): Promise<void> {
   const { access, helpers } = deployment;
   const [node] = deployment.clusters.flat();
   invariant(node !== undefined, 'a node has started');
   const listeners = getClientListeners(node);
-  const files =
-    access && writeClientFiles(options, access, advertisedAddresses(listeners).join(','));
-  const format = options.json ? formatReadyJson : formatReadyText;
+  const files = access && writeClientFiles(access, advertisedAddresses(listeners).join(','));
+  const format = flags.json ? formatReadyJson : formatReadyText;
   printLine(format(node, files, helpers));
 
-  if (isInteractive(options)) {
+  if (isInteractive(flags)) {
     await openDefaultHttpPorts(deployment, log);
     const settings = new Settings(toSettings(node.setup.plan));
-    const dirs = options.memory ? [] : logDirs(disk, settings).all;
+    const dirs = flags.memory ? [] : logDirs(disk, settings).all;
     // npm and npx set this variable. Their users may not have `ottla` on the PATH.
     // In another directory, plain npx would download whatever has that name on npm.
     const command = process.env.npm_command === undefined ? 'ottla' : 'npx --no-install ottla';
     const httpLines = formatHttpLines(node);
     printLine(loadBanner().formatBanner({ listeners, dirs, files, command, httpLines }));
-  } else if (!options.json) {
+  } else if (!flags.json) {
     for (const line of formatHttpLines(node)) printLine(line);
   }
   // Looking up host names can be slow, and must not delay the start.

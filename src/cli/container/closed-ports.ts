@@ -1,11 +1,10 @@
 /** Warns if clients would connect to a port on which the node does not listen. */
 
-import { ANY_FREE_PORT, isLoopback } from '../../base/addresses';
+import { ANY_FREE_PORT, DEFAULT_PORT, isLoopback } from '../../base/addresses';
 import { type NodePlan, named } from '../../broker/plan/node-plan';
 import { isThisMachine } from '../../platform/network/host-names';
 import type { Logger } from '../../platform/platform';
 import { hostAndPort } from '../../settings/listeners';
-import { DEFAULT_PORT } from '../shared/values';
 import type { Variables } from './container';
 import { listensOnPort } from './listeners';
 import { isForBitnami } from './variables';

@@ -1,7 +1,7 @@
 /** Fills in the required settings that a container leaves unset. */
 
 import { hostname } from 'node:os';
-import { isLoopback } from '../../base/addresses';
+import { DEFAULT_PORT, isLoopback } from '../../base/addresses';
 import {
   completeSingleNode,
   FIRST_GENERATED_ID,
@@ -20,7 +20,6 @@ import {
 import { nodeDisk } from '../../platform/disk/node-disk';
 import type { Logger } from '../../platform/platform';
 import { readMetaProperties } from '../../storage/log-dir/meta-properties';
-import { DEFAULT_PORT } from '../shared/values';
 import { isOwnAddress } from './adapt-to-host';
 import { chooseDataDir, prepareDataDirs } from './data-dir';
 import { readMounts } from './volumes';

@@ -15,9 +15,9 @@ import {
 import type { Logger } from '../../platform/platform';
 import { enablesHttpPort, HTTP_PORT, REGISTRY_HOST } from '../../settings/http-port';
 import { type Address, hostAndPort } from '../../settings/listeners';
-import { toClientSecurity } from '../../testing/embed/client-security';
 import { EmbeddedCluster } from '../../testing/embed/embedded-cluster';
 import { toRunningBroker } from '../../testing/embed/start-broker';
+import { createBasicMembers } from '../../testing/embed/start-nodes';
 import { JOURNAL_SIZE_SETTING, withHelpers } from '../../testing/with-helpers';
 import { warnIfUnavailable } from '../shared/http-port';
 import { ExitError, USAGE } from '../shared/output';
@@ -73,7 +73,7 @@ export async function startWithControlPort({
   const brokers = listBootstrapServers(cluster, plan);
   const runningBroker = {
     // The user configures any TLS or SASL, so there are no generated credentials for clients.
-    ...toRunningBroker(cluster, toClientSecurity(undefined)),
+    ...toRunningBroker(cluster, createBasicMembers(cluster, {}, undefined)),
     brokers,
     bootstrapServers: brokers.join(),
   };

@@ -1,6 +1,7 @@
 /** Translates the listener settings of the various images to those of Kafka 4. */
 
 import { hostname } from 'node:os';
+import { DEFAULT_PORT } from '../../base/addresses';
 import {
   hasTlsListener,
   interBrokerName,
@@ -15,7 +16,7 @@ import { localHost } from '../../platform/network/local-host';
 import { listenerPrefix } from '../../settings/listener-settings';
 import type { Endpoint } from '../../settings/listeners';
 import { isKnownSetting, type Properties } from '../../settings/settings';
-import { DEFAULT_PORT, parsePort } from '../shared/values';
+import { parsePort } from '../shared/values';
 import { takeSetting } from './container';
 
 /** As in Kafka's `listeners`, an empty host binds all network interfaces. */

@@ -45,8 +45,14 @@ export async function startChildBroker(
 
   const { controlUrl, controlToken } = broker;
   invariant(controlUrl && controlToken, 'a test broker of the command has a control port');
+  const { pid } = process;
+  const readyLine: ReadyLine = { ready: true, ...buildInfo(broker), controlUrl, controlToken, pid };
+  if ('advertised' in broker) {
+    const { host, port, advertised, httpUrl } = broker;
+    readyLine.node = { host, port, advertised, httpUrl };
+  }
   return {
-    readyLine: { ready: true, ...buildInfo(broker), controlUrl, controlToken, pid: process.pid },
+    readyLine,
     async end({ stopsCleanly }) {
       const unusedFaults = await describeUnusedFaults(broker);
       if (unusedFaults !== undefined) printError(`ottla: ${unusedFaults}`);

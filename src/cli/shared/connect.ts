@@ -1,6 +1,6 @@
 /** Connects a command to a cluster, and explains what went wrong. */
 
-import { MAX_PORT } from '../../base/addresses';
+import { DEFAULT_PORT, MAX_PORT } from '../../base/addresses';
 import { splitList } from '../../base/split-list';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
@@ -15,7 +15,7 @@ import { createSecurityOptions } from '../../tools/admin/security';
 import { createNetworkTransport, type Transport } from '../../tools/admin/transport';
 import { ExitError, USAGE } from './output';
 import { readProperties } from './properties-file';
-import { DEFAULT_PORT, parseInteger } from './values';
+import { parseInteger } from './values';
 
 /** The options that all commands for a cluster have, as the user typed them. */
 export interface CommonArgs {

@@ -7,8 +7,6 @@ import { ExitError, USAGE } from './output';
 
 /** The most partitions that a list of topics, such as `orders:6`, can give one topic. */
 export const MAX_PARTITIONS = 10_000;
-/** Kafka's usual port for clients. */
-export const DEFAULT_PORT = 9092;
 
 /** Parses the `key=value` pairs of a repeated flag. Throws ExitError if one has no key. */
 export function parseSettingPairs(pairs: readonly string[], flag = '--set'): Properties {

@@ -2,13 +2,12 @@
  * Formats the longer messages of `ottla start`: the banner of a single node in a terminal, and the
  * overview of a compose file with several nodes.
  */
-import { isLoopback } from '../../base/addresses';
+import { DEFAULT_PORT, isLoopback } from '../../base/addresses';
 import { invariant } from '../../base/invariant';
 import { isController } from '../../broker/plan/node-plan';
 import { hostAndPort, type ListenerConfig } from '../../settings/listeners';
 import { type ClientFiles, shortenPath } from '../client-files';
 import { appendMetricsUrl, formatServiceLines, type HttpUrls } from '../shared/http-port';
-import { DEFAULT_PORT } from '../shared/values';
 import type { Deployment, RunningNode } from './run-embedded';
 
 interface BannerOptions {

@@ -4,8 +4,8 @@
  */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { MAX_PORT } from '../../base/addresses';
-import { invariant } from '../../base/invariant';
+import { ANY_FREE_PORT, MAX_PORT } from '../../base/addresses';
+import { adviseDataDir } from '../../base/dir-locked-error';
 import { randomPassword } from '../../broker/plan/client-access';
 import {
   hasOtherNodes,
@@ -15,35 +15,36 @@ import {
   withoutSettings,
   withSettings,
 } from '../../broker/plan/node-plan';
-import { nodeFiles } from '../../platform/node';
-import type { Logger, Platform } from '../../platform/platform';
-import { ConfigProviders } from '../../settings/config-providers';
+import type { Platform } from '../../platform/platform';
 import { REGISTRY_PORT, withOwnHttpPort } from '../../settings/http-port';
 import type { Endpoint } from '../../settings/listeners';
-import { merge } from '../../settings/merge';
+import { merge, overridesSetting } from '../../settings/merge';
 import { Settings } from '../../settings/settings';
 import { META_PROPERTIES_FILE } from '../../storage/log-dir/meta-properties';
 import { findFreePorts } from '../../testing/embed/free-ports';
+import {
+  DEFAULT_DIR,
+  MEMORY_DIR,
+  type NodeOptions,
+  type NodeSetup,
+} from '../../testing/embed/node-setup';
+import { keepSharedSettings } from '../../testing/embed/plan-cluster';
+import { planNodes, resolveSettings } from '../../testing/embed/plan-nodes';
+import { planTopics } from '../../testing/embed/plan-topics';
+import { collectSettings, listPorts } from '../../testing/options/values';
 import type * as Access from '../../tools/endpoints/registry-access';
-import { parseTopicLists, type StartOptions } from '../commands/start-options';
 import { type PlacedNode, restrictToLoopback } from '../compose/addresses';
 import { formCluster } from '../compose/quorum';
 import { type Compose, formatServiceNotes, readCompose, withFileContext } from '../compose/read';
 import { checkNode, explainStartupError } from '../compose/validation';
 import { adaptToHost } from '../container/adapt-to-host';
 import { ExitError, printError, USAGE } from '../shared/output';
-import { parseInteger, parseSettingPairs } from '../shared/values';
-import {
-  DEFAULT_DIR,
-  MEMORY_DIR,
-  type NodeSetup,
-  planNode,
-  type Sources,
-  toFlagSettings,
-} from './setup';
+
+/** A node of the file, to which the options have been applied. */
+type PlannedNode = PlacedNode & Pick<NodeSetup, 'localHost' | 'explainError'>;
 
 interface PlannedCluster {
-  readonly nodes: readonly PlacedNode[];
+  readonly nodes: readonly PlannedNode[];
   /** Infinite if some brokers run elsewhere, because their number is then unknown. */
   readonly brokerCount: number;
 }
@@ -54,59 +55,64 @@ interface PlannedCluster {
  */
 const FREE_PORTS_PER_LISTENER = 3;
 
-/** These flags describe one node, or generate secrets that the file's security settings lack. */
-const SINGLE_NODE_FLAGS = [
+/** These options describe one node, or generate secrets that the file's security settings lack. */
+const SINGLE_NODE_OPTIONS = [
   'host',
-  'advertised-host',
-  'node-id',
-  'user',
-  'users-file',
+  'advertisedHost',
+  'nodeId',
+  'users',
+  'usersFile',
   'acls',
   'tls',
 ] as const;
 
-/** Reads the compose file of the options. Rejects with an ExitError that says what is wrong. */
+/** Reads a compose file. Rejects with an ExitError that says what is wrong. */
 export function readComposeFile(
-  options: StartOptions,
-  shellVariables: NodeJS.ProcessEnv,
-  log: Logger,
+  file: string,
+  options: NodeOptions,
+  { variables: shellVariables, log }: Platform,
 ): Promise<Compose> {
-  invariant(options.file !== undefined, 'the options name a compose file');
-  const topics = options.plannedTopics ?? parseTopicLists(options.topics);
   const variableOverrides = options.env ? shellVariables : {};
-  const hasListenersFlag = options.set?.some((pair) => pair.startsWith('listeners=')) ?? false;
-  return readCompose(
-    options.file,
-    { shellVariables, variableOverrides, hasListenersFlag, topics },
-    log,
-  );
+  const hasListenersFlag = collectSettings(options).has('listeners');
+  const topics = planTopics(options.topics);
+  return readCompose(file, { shellVariables, variableOverrides, hasListenersFlag, topics }, log);
 }
 
 /**
  * Returns the nodes of each cluster, and prints notes about what differs from the file. Rejects
- * with an ExitError or OperatorError if a flag or setting is invalid.
+ * with an ExitError or OperatorError if an option or a setting is invalid.
  */
 export async function planComposeNodes(
   compose: Compose,
-  options: StartOptions,
+  options: NodeOptions,
   platform: Platform,
 ): Promise<NodeSetup[][]> {
-  const clusters = compose.isSingleNode
-    ? [await planSingleNode(compose.clusters[0].nodes[0], options, platform.log)]
-    : await planSeveralNodes(compose, options, platform);
+  const [firstNode] = compose.clusters[0].nodes;
 
+  // The option `nodes` replaces the nodes of the file, unless both ask for a single node.
+  if (options.nodes !== undefined && (options.nodes > 1 || !compose.isSingleNode)) {
+    printNotes(options, compose.notes);
+    const plan = keepSharedSettings(capReplicas(firstNode.plan, options.nodes));
+    const source = { plan, variables: firstNode.variables, usesKafkaDefaults: true };
+    return [await planNodes(options, platform, source)];
+  }
+
+  const clusters = compose.isSingleNode
+    ? [await planSingleNode(firstNode, options, platform)]
+    : await planSeveralNodes(compose, options, platform);
   const notes: string[] = [];
-  const createSetup = (node: PlacedNode, brokerCount: number): NodeSetup => {
-    const { service, plan, variables, mainListener } = node;
+  const createSetup = (node: PlannedNode, brokerCount: number): NodeSetup => {
+    const { service, plan, variables, mainListener, localHost, explainError } = node;
     notes.push(...formatServiceNotes(service, checkNode(service, plan, brokerCount)));
     const registry = planRegistry(plan, options);
     notes.push(...formatServiceNotes(service, registry.notes));
     return {
       plan: capReplicas(registry.plan, brokerCount),
+      localHost,
       variables,
       service: service.name,
       mainListener,
-      explainError: (error) => explainStartupError(service, error),
+      explainError: (error) => explainStartupError(service, explainError?.(error) ?? error),
     };
   };
   const setups = await withFileContext(compose.file, () =>
@@ -117,28 +123,12 @@ export async function planComposeNodes(
 }
 
 /**
- * Returns the settings of the file's first broker, which `--nodes` gives to all brokers. Prints
- * notes about what differs from the file.
+ * Adapts the file's schema registry, unless an option sets its port. It gets a free port with
+ * `port: 0`. If no login can work for it, it is dropped, because the brokers must still start.
  */
-export function readFirstBroker(
-  compose: Compose,
-  options: StartOptions,
-  brokerCount: number,
-): Sources {
-  const [node] = compose.clusters[0].nodes;
-  printNotes(options, compose.notes);
-  return toSources({ ...node, plan: capReplicas(node.plan, brokerCount) }, options);
-}
-
-/**
- * Adapts the file's schema registry, unless a flag sets its port. It gets a free port with
- * `--port 0`. If no login can work for it, it is dropped, because the brokers must still start.
- */
-function planRegistry(plan: NodePlan, options: StartOptions): { plan: NodePlan; notes: string[] } {
-  const isSetByFlag =
-    options['registry-port'] !== undefined ||
-    parseSettingPairs(options.set ?? []).has(REGISTRY_PORT);
-  if (isSetByFlag || !plan.settings.has(REGISTRY_PORT)) return { plan, notes: [] };
+function planRegistry(plan: NodePlan, options: NodeOptions): { plan: NodePlan; notes: string[] } {
+  const isSetByOption = collectSettings(options).has(REGISTRY_PORT);
+  if (isSetByOption || !plan.settings.has(REGISTRY_PORT)) return { plan, notes: [] };
 
   // A file without a schema registry does not pay for loading this code.
   const { listPasswordLogins }: typeof Access = require('../../tools/endpoints/registry-access');
@@ -148,42 +138,50 @@ function planRegistry(plan: NodePlan, options: StartOptions): { plan: NodePlan; 
     const note = 'The schema registry is not served: no listener accepts just a password.';
     return { plan: withoutSettings(plan, [REGISTRY_PORT]), notes: [note] };
   }
+  const hasFreePorts = listPorts(options)[0] === ANY_FREE_PORT;
   return {
-    plan: options.port === '0' ? withSettings(plan, [[REGISTRY_PORT, '0']]) : plan,
+    plan: hasFreePorts ? withSettings(plan, [[REGISTRY_PORT, '0']]) : plan,
     notes: logins ? ['The schema registry requires a user of this broker, with HTTP Basic.'] : [],
   };
 }
 
+/** A compose file means the same as `env` with the variables of its service. */
 async function planSingleNode(
   node: PlacedNode,
-  options: StartOptions,
-  log: Logger,
+  options: NodeOptions,
+  platform: Platform,
 ): Promise<PlannedCluster> {
-  const sources = toSources(node, options);
-  if (hasOtherNodes(node.plan)) {
-    const plan = planNode(options, { ...sources, basePlan: await adaptToHost(node.plan, log) });
-    return { nodes: [{ ...node, plan }], brokerCount: Number.POSITIVE_INFINITY };
-  }
+  const { variables, mainListener } = node;
+  const joinsOtherNodes = hasOtherNodes(node.plan);
+  // The bootstrap server of a single node is the container, which would now look like another node.
+  const filePlan = joinsOtherNodes
+    ? await adaptToHost(node.plan, platform.log)
+    : { ...node.plan, bootstrapServers: [] };
+  const source = { plan: filePlan, variables, mainListener, usesKafkaDefaults: true };
+  const [{ plan, localHost, explainError }] = await planNodes(options, platform, source);
+  const plannedNode = { ...node, plan, localHost, explainError };
+  if (joinsOtherNodes) return { nodes: [plannedNode], brokerCount: Number.POSITIVE_INFINITY };
 
-  // The bootstrap server is the container, which would now look like another node.
-  let plan = planNode(options, { ...sources, basePlan: { ...node.plan, bootstrapServers: [] } });
+  const settings = collectSettings(options);
   const hasExplicitHosts =
     options.host !== undefined ||
-    options['advertised-host'] !== undefined ||
-    sources.overrides.has('listeners') ||
-    sources.overrides.has('advertised.listeners');
-  if (!hasExplicitHosts) plan = restrictToLoopback(plan);
-  return { nodes: [{ ...node, plan }], brokerCount: 1 };
+    options.advertisedHost !== undefined ||
+    settings.has('listeners') ||
+    settings.has('advertised.listeners');
+  if (!hasExplicitHosts) plannedNode.plan = restrictToLoopback(plan);
+  return { nodes: [plannedNode], brokerCount: 1 };
 }
 
+/** The file has planned these nodes already, so the options only override what they name. */
 async function planSeveralNodes(
   compose: Compose,
-  options: StartOptions,
-  { network, random }: Platform,
+  options: NodeOptions,
+  platform: Platform,
 ): Promise<PlannedCluster[]> {
-  const dir = options.memory ? MEMORY_DIR : resolve(options.data ?? DEFAULT_DIR);
-  checkClusterFlags(compose, options, dir);
-  const clusters = applyClusterFlags(compose, options, dir);
+  const { network, random } = platform;
+  const dir = options.isInMemory ? MEMORY_DIR : resolve(options.dataDir ?? DEFAULT_DIR);
+  checkClusterOptions(compose, options, dir);
+  const clusters = applyClusterOptions(compose, options, dir, platform);
 
   const listeners = clusters.flatMap(({ nodes }) => nodes).flatMap(({ plan }) => plan.listeners);
   const usedPorts = new Set(listeners.map(({ port }) => port));
@@ -198,58 +196,82 @@ async function planSeveralNodes(
     takeFreePort: () => sparePorts.pop() ?? 0,
     secret: randomPassword(random) + randomPassword(random),
   };
+  const toPlannedNode = (node: PlacedNode): PlannedNode => ({
+    ...node,
+    localHost: () => 'localhost',
+    explainError: adviseDataDir,
+  });
   return withFileContext(compose.file, () =>
-    clusters.map((cluster) => ({ ...cluster, nodes: formCluster(cluster.nodes, resources) })),
+    clusters.map(({ nodes, brokerCount }) => ({
+      nodes: formCluster(nodes, resources).map(toPlannedNode),
+      brokerCount,
+    })),
   );
 }
 
-function checkClusterFlags(compose: Compose, options: StartOptions, dir: string): void {
-  const flag = SINGLE_NODE_FLAGS.find((name) => options[name] !== undefined);
-  if (flag !== undefined) {
+function checkClusterOptions({ file }: Compose, options: NodeOptions, dir: string): void {
+  const option = SINGLE_NODE_OPTIONS.find((name) => (options[name] ?? false) !== false);
+  if (option !== undefined) {
     throw new ExitError(
       USAGE,
-      `ottla: --${flag} is only for single nodes, but ${compose.file} has several. ` +
+      ({ formatName }) =>
+        `ottla: '${formatName(option)}' is only for single nodes, but ${file} has several. ` +
         'Change the file instead.',
     );
   }
-  if (!options.memory && existsSync(join(dir, META_PROPERTIES_FILE))) {
+  if (overridesSetting(collectSettings(options), 'log.dirs')) {
     throw new ExitError(
       USAGE,
-      `ottla: ${dir} has the data of a single node, but ${compose.file} has several. ` +
-        'Choose another directory with --data.',
+      `ottla: each node of ${file} has its own directory: remove log.dirs.`,
+    );
+  }
+  if (!options.isInMemory && existsSync(join(dir, META_PROPERTIES_FILE))) {
+    throw new ExitError(
+      USAGE,
+      ({ formatName }) =>
+        `ottla: ${dir} has the data of a single node, but ${file} has several. ` +
+        `Choose another directory with ${formatName('dataDir')}.`,
     );
   }
 }
 
-/** Applies the flags to all nodes, and gives each its own ports and a directory below `dir`. */
-function applyClusterFlags(compose: Compose, options: StartOptions, dir: string): PlannedCluster[] {
+/** Applies the options to all nodes, and gives each its own ports and a directory below `dir`. */
+function applyClusterOptions(
+  compose: Compose,
+  options: NodeOptions,
+  dir: string,
+  platform: Platform,
+) {
   const allNodes = compose.clusters.flatMap(({ nodes }) => nodes);
   const usedHttpPorts = new Set<number>();
-  const applyFlags = (node: PlacedNode): PlacedNode => {
-    const basePlan = applyPortFlag(node, allNodes.indexOf(node), options);
-    const { overrides } = toSources(node, options);
+  const applyOptions = (node: PlacedNode): PlacedNode => {
+    const basePlan = applyPort(node, allNodes.indexOf(node), options);
+    const overrides = resolveSettings(options, node, platform);
     const dirSetting = new Map([['log.dirs', join(dir, node.service.name)]]);
-    const plan = withSettings(basePlan, merge(overrides, toFlagSettings(options), dirSetting));
+    const plan = withSettings(basePlan, merge(overrides, dirSetting));
     // A controller has no schema registry, so it must not take the port.
     const rolePlan = isBroker(plan) ? plan : withoutSettings(plan, [REGISTRY_PORT]);
     const settings = withOwnHttpPort(rolePlan.settings, usedHttpPorts);
     return { ...node, plan: { ...plan, settings } };
   };
   return compose.clusters.map(({ nodes, brokerCount }) => ({
-    nodes: nodes.map(applyFlags),
+    nodes: nodes.map(applyOptions),
     brokerCount,
   }));
 }
 
 /**
- * Gives a broker's main listener `--port` plus the node's index among all clusters. All other
- * listeners get free ports, and with `--port 0` the main listener does too.
+ * Gives a broker's main listener `port` plus the node's index among all clusters. All other
+ * listeners get free ports, and with port 0 the main listener does too.
  */
-function applyPortFlag(node: PlacedNode, nodeIndex: number, options: StartOptions): NodePlan {
+function applyPort(node: PlacedNode, nodeIndex: number, options: NodeOptions): NodePlan {
   const { plan, mainListener } = node;
-  if (options.port === undefined) return plan;
+  const [firstPort] = listPorts(options);
+  if (firstPort === undefined) return plan;
+  if (firstPort + nodeIndex > MAX_PORT) {
+    throw new ExitError(USAGE, `ottla: the ports from ${firstPort} do not suffice for all nodes.`);
+  }
 
-  const firstPort = parseInteger('--port', options.port, MAX_PORT - nodeIndex);
   const assignPort = (endpoint: Endpoint): Endpoint => ({
     ...endpoint,
     port: endpoint.name === mainListener && firstPort > 0 ? firstPort + nodeIndex : 0,
@@ -259,15 +281,6 @@ function applyPortFlag(node: PlacedNode, nodeIndex: number, options: StartOption
     listeners: plan.listeners.map(assignPort),
     advertised: plan.advertised.map(assignPort),
   };
-}
-
-/** A compose file means the same as `--env` with the variables of its service. */
-function toSources({ plan, variables, mainListener }: PlacedNode, options: StartOptions): Sources {
-  const rawOverrides = parseSettingPairs(options.set ?? []);
-  const rawSettings = merge(toSettings(plan), rawOverrides);
-  const providers = new ConfigProviders(rawSettings, { files: nodeFiles, variables });
-  const overrides = providers.resolveAll(rawOverrides);
-  return { basePlan: plan, overrides, variables, mainListener, usesKafkaDefaults: true };
 }
 
 /** A topic cannot have more replicas than there are brokers. */
@@ -280,7 +293,7 @@ function capReplicas(plan: NodePlan, brokerCount: number): NodePlan {
 }
 
 /** These lines are not in the log, because `ottla exec` shows its log only after a failure. */
-function printNotes(options: StartOptions, notes: readonly string[]): void {
-  if (options['log-level'] === 'error' || options['log-level'] === 'silent') return;
+function printNotes(options: NodeOptions, notes: readonly string[]): void {
+  if (options.logLevel === 'error' || options.logLevel === 'silent') return;
   for (const note of notes) printError(`ottla: ${note}`);
 }

@@ -68,6 +68,20 @@ export interface ReadyLine extends Info {
   controlToken: string;
   /** The id of the broker's process. */
   pid: number;
+  /** The addresses of the node, unless there are several. */
+  node?: NodeAddresses;
+}
+
+/** The addresses of a single node. */
+export interface NodeAddresses {
+  /** The host at which this machine reaches the listener for applications. */
+  host: string;
+  /** The port of that listener. */
+  port: number;
+  /** The `host:port` that clients receive for each listener. */
+  advertised: string[];
+  /** The base URL of the metrics and the health checks, if the node has an HTTP port. */
+  httpUrl?: string | undefined;
 }
 
 /** Any JSON value. */

@@ -29,9 +29,10 @@ import { BrokerTime } from '../state/broker-time';
 import { Traffic } from '../traffic/traffic';
 import { ClusterMemory } from './cluster-memory';
 import { ControlledShutdowns } from './controlled-shutdowns';
-import { type ClusterContext, EmbeddedNode, type EmbeddedSetup } from './embedded-node';
+import { type ClusterContext, EmbeddedNode } from './embedded-node';
 import { NetworkPartitions } from './network-partitions';
-import { parseTopics, type TopicList } from './topics';
+import type { NodeSetup } from './node-setup';
+import { parseTopics, type TopicList } from './plan-topics';
 
 type SchemaClientModule = typeof import('../../tools/schemas/client');
 
@@ -73,7 +74,7 @@ export class EmbeddedCluster implements TestCluster {
   /** Creates a node for each setup, without starting it. */
   constructor(
     readonly platform: Platform,
-    setups: readonly EmbeddedSetup[],
+    setups: readonly NodeSetup[],
     options: ClusterOptions = {},
   ) {
     const { hasHelpers = true, isInMemory, access } = options;
@@ -131,7 +132,7 @@ export class EmbeddedCluster implements TestCluster {
   async start(topics: TopicList, needsHttpPort = enablesHttpPort): Promise<void> {
     try {
       await this.openHttpPorts(needsHttpPort);
-      await Promise.all(this.nodes.map((node) => node.start()));
+      await Promise.all(this.nodes.map(startWithExplanation));
       const { broker } = this.runningNode;
       invariant(broker !== undefined, 'a running node has an instance');
       this.#clusterId = broker.clusterId;
@@ -317,5 +318,13 @@ export class EmbeddedCluster implements TestCluster {
       await Promise.all(this.nodes.map(({ nodeHost }) => nodeHost.closePorts()));
       await this.platform.offload.close();
     }
+  }
+}
+
+async function startWithExplanation(node: EmbeddedNode): Promise<void> {
+  try {
+    await node.start();
+  } catch (error) {
+    throw node.setup.explainError?.(error) ?? error;
   }
 }

@@ -10,7 +10,14 @@ import type { NodeId } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import type { BoundListener } from '../../broker/bind-listener';
 import type { KafkaNode } from '../../broker/node';
-import { idOf, isController, type NodePlan, toSettings } from '../../broker/plan/node-plan';
+import {
+  idOf,
+  interBrokerName,
+  isController,
+  mainListener,
+  named,
+  toSettings,
+} from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import type { Disk, Platform } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
@@ -20,19 +27,11 @@ import type { Traffic } from '../traffic/traffic';
 import type { ClusterNode } from '../types';
 import type { ControlledShutdowns } from './controlled-shutdowns';
 import type { NetworkPartitions } from './network-partitions';
+import type { NodeSetup } from './node-setup';
+import type { TopicList } from './plan-topics';
 import { createProcessPlatform } from './process/platform';
 import { VirtualProcess } from './process/virtual-process';
-import { createTopics, type TopicList } from './topics';
-
-/** The configuration that a node keeps across restarts. */
-export interface EmbeddedSetup {
-  /** The node's id, roles, listeners and settings. The caller has filled in all defaults. */
-  readonly plan: NodePlan;
-  /** Returns the host to advertise for a listener that is bound to all interfaces. */
-  readonly localHost: () => string;
-  /** Formats the log directories, if the node cannot do that itself. Runs before each start. */
-  readonly format?: (platform: Platform) => Promise<void>;
-}
+import { createTopics } from './topics';
 
 /** What the nodes of a cluster share. */
 export interface ClusterContext {
@@ -67,7 +66,7 @@ export class EmbeddedNode implements ClusterNode {
   readonly nodeHost = new NodeHost();
   readonly isController: boolean;
   readonly properties: Properties;
-  readonly #setup: EmbeddedSetup;
+  readonly setup: NodeSetup;
   readonly #disk: Disk;
   readonly #context: ClusterContext;
   #listeners: readonly BoundListener[] = [];
@@ -93,13 +92,13 @@ export class EmbeddedNode implements ClusterNode {
   /** Counts stops and kills, so that a start can tell whether one happened while it waited. */
   #stopCount = 0;
 
-  constructor(setup: EmbeddedSetup, disk: Disk, context: ClusterContext) {
+  constructor(setup: NodeSetup, disk: Disk, context: ClusterContext) {
     const { plan } = setup;
     this.nodeId = Number(idOf(plan));
     this.isController = isController(plan);
     this.properties = toSettings(plan);
     for (const { port } of plan.listeners) context.networkPartitions.addPort(this.nodeId, port);
-    this.#setup = setup;
+    this.setup = setup;
     this.#disk = disk;
     this.#context = context;
   }
@@ -112,12 +111,22 @@ export class EmbeddedNode implements ClusterNode {
     return this.#listeners;
   }
 
+  /** The listener for applications. A client can use only one, as their security may differ. */
+  get mainListener(): BoundListener | undefined {
+    const listeners = this.#listeners.filter(({ isAdvertised }) => isAdvertised);
+    const endpoints = listeners.map(({ name, advertised }) => ({ ...advertised, name }));
+    return (
+      named(listeners, this.setup.mainListener) ??
+      mainListener(listeners, endpoints, interBrokerName(this.setup.plan))
+    );
+  }
+
   get host(): string {
-    return this.#listeners[0]?.host ?? 'localhost';
+    return this.mainListener?.host ?? 'localhost';
   }
 
   get port(): number {
-    return this.#listeners[0]?.port ?? ANY_FREE_PORT;
+    return this.mainListener?.port ?? ANY_FREE_PORT;
   }
 
   get httpUrl(): string | undefined {
@@ -295,7 +304,7 @@ export class EmbeddedNode implements ClusterNode {
 
   async #startBroker(nodeProcess: VirtualProcess): Promise<KafkaNode> {
     const { networkPartitions, traffic, beforeClients } = this.#context;
-    const { format, plan, localHost } = this.#setup;
+    const { format, plan, localHost } = this.setup;
     // A listener keeps the free port that it had before, so that clients find the node.
     const listeners = plan.listeners.map((listener) => {
       if (listener.port !== ANY_FREE_PORT) return listener;

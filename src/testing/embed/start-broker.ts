@@ -1,30 +1,11 @@
 /** `startBroker`: a broker in the process of a test, by default in memory and on a free port. */
-import { resolve } from 'node:path';
-import { ANY_FREE_PORT } from '../../base/addresses';
-import { ArgumentError } from '../../base/argument-error';
-import { adviseDirOption } from '../../base/dir-locked-error';
-import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
-import { nodeIdOf } from '../../broker/format/existing-dir';
-import { withClientAccess } from '../../broker/plan/client-access';
-import { completeSingleNode, withDefaultListener } from '../../broker/plan/complete-plans';
-import { type NodePlan, planOf } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/clock/keep-alive';
-import type { Disk } from '../../platform/platform';
-import { resolvePlaceholders } from '../../settings/config-providers';
-import { withFastDefaults } from '../../settings/differences';
-import { advertisedAddresses, hostAndPort } from '../../settings/listeners';
-import type { Properties } from '../../settings/settings';
+import { advertisedAddresses } from '../../settings/listeners';
 import { checkCombination, checkOptions } from '../options/check';
 import type { StartBrokerOptions } from '../options/types';
-import { collectSettings, listPorts } from '../options/values';
-import type { ClientSecurity } from '../types';
-import { JOURNAL_SIZE_SETTING, type WithHelpers, withHelpers } from '../with-helpers';
-import { createClientAccess, toClientSecurity } from './client-security';
-import { EmbeddedCluster } from './embedded-cluster';
-import { createPlatform, IN_MEMORY_DATA_DIR, type Running, toClusterOptions } from './start-common';
-import { planTopics } from './topics';
-
-const DEFAULT_HOST = 'localhost';
+import type { WithHelpers } from '../with-helpers';
+import type { EmbeddedCluster } from './embedded-cluster';
+import { type BasicMembers, type Running, startInThisProcess } from './start-nodes';
 
 /** The result of `startBroker()`: the broker's addresses, its controls and the test helpers. */
 export interface RunningBroker extends Running {
@@ -74,87 +55,25 @@ export function startBroker(options: StartBrokerOptions = {}): Promise<RunningBr
 async function start(options: StartBrokerOptions): Promise<RunningBroker> {
   checkOptions('startBroker', options);
   checkCombination('startBroker', options);
-  if (options.process !== true) return startInThisProcess(options);
+  if (options.process !== true) return startInThisProcess(options, toRunningBroker);
 
   // Loading this only when it is needed keeps the usual startup fast.
   const { startBrokerInChild }: typeof import('./broker-in-child') = require('./broker-in-child');
-  // The child sends the fields of its own RunningBroker as JSON, so the compiler cannot see them.
-  return (await startBrokerInChild(options)) as RunningBroker;
-}
-
-async function startInThisProcess(options: StartBrokerOptions): Promise<RunningBroker> {
-  const { host = DEFAULT_HOST, advertisedHost = host, dataDir, logLevel = 'silent' } = options;
-  const platform = createPlatform(options);
-  const defaults = buildDefaultSettings(platform.disk, dataDir);
-  const userSettings = resolvePlaceholders(collectSettings(options), platform);
-  const access = createClientAccess(options, [host, advertisedHost], userSettings, platform);
-
-  const useCase = dataDir === undefined ? 'tests with one broker in memory' : 'tests';
-  const settings = withFastDefaults(new Map([...defaults, ...userSettings]), useCase);
-  const unsecuredPlan = completeSingleNode(planNode(settings, options));
-  const setup = { plan: withClientAccess(unsecuredPlan, access), localHost: () => 'localhost' };
-
-  const cluster = new EmbeddedCluster(platform, [setup], { ...toClusterOptions(options), access });
-  await cluster.start(planTopics(options.topics)).catch((error: unknown) => {
-    throw userSettings.has('log.dirs') ? error : adviseDirOption(error, 'dataDir');
-  });
-  // The hosts are looked up only with an explicit `logLevel`, and not with `logFile` alone.
-  if (logLevel !== 'silent') void warnOfUnknownHosts(cluster.runningNode.listeners, platform.log);
-  return withHelpers(cluster, options, toRunningBroker(cluster, toClientSecurity(access)));
-}
-
-/** A data directory from an earlier start decides the node's id. */
-function buildDefaultSettings(disk: Disk, dataDir: string | undefined): Properties {
-  const nodeId = dataDir === undefined ? 1 : nodeIdOf(disk, dataDir);
-  const logDir = dataDir === undefined ? IN_MEMORY_DATA_DIR : resolve(dataDir);
-  return new Map([JOURNAL_SIZE_SETTING, ['node.id', String(nodeId)], ['log.dirs', logDir]]);
-}
-
-/**
- * Plans a node that listens where the options say. Throws an ArgumentError if the setting
- * `listeners` is combined with an option for the address.
- */
-function planNode(settings: Properties, options: StartBrokerOptions): NodePlan {
-  const { host = DEFAULT_HOST, advertisedHost } = options;
-  const hasAddressOption = (options.port ?? options.host ?? advertisedHost) !== undefined;
-  if (hasAddressOption && settings.has('listeners')) {
-    throw new ArgumentError(
-      (language) =>
-        "startBroker: with the setting listeners, remove 'port', 'host' and " +
-        `'${language.formatName('advertisedHost')}'.`,
-    );
-  }
-
-  const [port = ANY_FREE_PORT] = listPorts(options);
-  const plan = withDefaultListener(planOf(settings), { host, port });
-  if (advertisedHost === undefined) return plan;
-
-  const endpoints = plan.advertised.length > 0 ? plan.advertised : plan.listeners;
-  return {
-    ...plan,
-    advertised: endpoints.map((endpoint) => ({ ...endpoint, host: advertisedHost })),
-  };
+  return await startBrokerInChild(options);
 }
 
 /** Builds the public object for a started cluster of one node. `withHelpers` completes it. */
 export function toRunningBroker(
   cluster: EmbeddedCluster,
-  security: ClientSecurity,
+  members: BasicMembers,
 ): Omit<RunningBroker, keyof WithHelpers> {
   const node = cluster.runningNode;
-  const { listeners, host, port } = node;
-  const brokers = listeners.map(hostAndPort);
   return {
-    brokers,
-    bootstrapServers: brokers.join(','),
-    host,
-    port,
+    ...members,
+    host: node.host,
+    port: node.port,
     httpUrl: node.httpUrl,
-    advertised: advertisedAddresses(listeners),
-    security,
-    clusterId: cluster.clusterId,
-    failed: cluster.failed,
-    createTopics: (topics) => cluster.createTopics(topics),
+    advertised: advertisedAddresses(node.listeners),
     kill: async () => node.kill(),
     restart: () => node.restart(),
     pause: async () => node.pause(),

@@ -3,6 +3,10 @@
 import { ANY_FREE_PORT } from '../../base/addresses';
 import { ArgumentError } from '../../base/argument-error';
 import { formatText, type Text } from '../../base/language';
+import { OperatorError } from '../../base/operator-error';
+import { closestSetting } from '../../settings/closest-setting';
+import { overridesSetting } from '../../settings/merge';
+import { isKnownSetting, type Properties } from '../../settings/settings';
 import {
   BOOLEAN,
   checkFields,
@@ -25,7 +29,7 @@ import {
   PORT_RANGE,
 } from './table';
 import type { BrokerOptions } from './types';
-import { listPorts } from './values';
+import { listPorts, stringifySettings } from './values';
 
 /** How errors and the generated documents refer to each entry point. */
 export const ENTRY_POINT_NAMES: Readonly<Record<EntryPoint, string>> = {
@@ -83,16 +87,29 @@ export function checkOptions(entryPoint: EntryPoint, options: unknown): void {
 
 /**
  * Checks that options which have passed `checkOptions` fit together. Throws an ArgumentError if one
- * would keep another from taking effect.
+ * would keep another from taking effect, and an OperatorError for an unknown setting.
  */
 export function checkCombination(entryPoint: EntryPoint, options: BrokerOptions): void {
   const defaultNodeCount = entryPoint === 'startCluster' ? DEFAULT_CLUSTER_NODES : undefined;
-  const conflict = findConflict(options, options.nodes ?? defaultNodeCount);
+  const nodeCount = options.nodes ?? defaultNodeCount;
+  const settings = stringifySettings('settings', options.settings);
+  checkSettingNames(settings);
+  const conflict =
+    findConflict(options, nodeCount) ?? findOverriddenSetting(options, settings, nodeCount ?? 1);
   if (conflict !== undefined) {
     throw new ArgumentError(
       (language) => `${chooseErrorPrefix(entryPoint)}: ${formatText(conflict, language)}`,
     );
   }
+}
+
+/** This is stricter than for a properties file, which can contain the settings of plug-ins. */
+function checkSettingNames(settings: Properties): void {
+  const name = [...settings.keys()].find((candidate) => !isKnownSetting(candidate));
+  if (name === undefined) return;
+  throw new OperatorError(
+    `Unknown broker setting '${name}'. The closest match is '${closestSetting(name)}'.`,
+  );
 }
 
 function chooseErrorPrefix(entryPoint: EntryPoint): string {
@@ -132,6 +149,17 @@ function findConflict(options: BrokerOptions, nodeCount: number | undefined): Te
   if (options.onLog !== undefined && options.logLevel === undefined) {
     return "'onLog' needs a 'logLevel'.";
   }
+  if (options.process && options.onLog !== undefined) {
+    return "a child process cannot call 'onLog'. Use 'logFile'.";
+  }
+  if (options.process && options.control === false) {
+    return "'process' needs the control port, but 'control' is false.";
+  }
+  if ((nodeCount ?? 1) > 1 && (options.host ?? options.advertisedHost) !== undefined) {
+    return ({ formatName }) =>
+      `with several nodes, the host is localhost: remove '${formatName('host')}' and ` +
+      `'${formatName('advertisedHost')}'.`;
+  }
   if (options.shared && options.resetBeforeEach) {
     return (
       "remove the option 'shared' or 'resetBeforeEach': " +
@@ -141,9 +169,30 @@ function findConflict(options: BrokerOptions, nodeCount: number | undefined): Te
   return findPortConflict(listPorts(options), nodeCount ?? 1);
 }
 
+/** Describes the first entry of `settings` that an option would replace, if any. */
+function findOverriddenSetting(
+  options: BrokerOptions,
+  settings: Properties,
+  nodeCount: number,
+): Text | undefined {
+  // Port 0 stays possible, because that is how a suite inherits the listeners of `ottla exec`.
+  const hasFixedPort = listPorts(options).some((port) => port !== ANY_FREE_PORT);
+  const hasAddress = hasFixedPort || (options.host ?? options.advertisedHost) !== undefined;
+  if (hasAddress && settings.has('listeners')) {
+    return ({ formatName }) =>
+      `with the setting listeners, remove '${formatName('port')}', '${formatName('host')}' and ` +
+      `'${formatName('advertisedHost')}'.`;
+  }
+  if (!overridesSetting(settings, 'log.dirs')) return undefined;
+  if (nodeCount > 1) return 'each node of a cluster has its own directory: remove log.dirs.';
+  if (options.dataDir === undefined) return undefined;
+  return ({ formatName }) => `remove either '${formatName('dataDir')}' or the setting log.dirs.`;
+}
+
 function findPortConflict(ports: readonly number[], nodeCount: number): string | undefined {
   const [port] = ports;
-  if (port !== undefined && ports.length === 1) {
+  if (port === undefined) return undefined;
+  if (ports.length === 1) {
     // The other nodes count up from this port, and the last one needs a valid port too.
     const maxPort = PORT_RANGE.max + 1 - nodeCount;
     if (port <= maxPort) return undefined;

@@ -316,8 +316,8 @@ export const OPTIONS: readonly OptionDefinition[] = [
     name: 'logLevel',
     type: 'string',
     default:
-      'info with `logFile`; else silent in the library, error in the presets for Node.js, and ' +
-      'warn elsewhere',
+      'info with `logFile`; else silent in the library, error with `process` and in the presets ' +
+      'for Node.js, and warn elsewhere',
     description: 'The lowest level that is logged.',
     entryPoints: EVERYWHERE,
     choices: ['debug', 'info', 'warn', 'error', 'silent'],
@@ -350,7 +350,7 @@ export const OPTIONS: readonly OptionDefinition[] = [
     type: 'boolean',
     default: 'false',
     description:
-      'Opens the control port for `connectBroker()`. The other entry points always open it.',
+      'Opens the control port for `connectBroker()`. `process` and the commands always open it.',
     entryPoints: LIBRARY,
   },
   {

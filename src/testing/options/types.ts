@@ -106,7 +106,7 @@ export interface BrokerOptions {
   readonly export?: readonly string[];
   /**
    * The lowest level that is logged. Default: info with `logFile`; else silent in the library,
-   * error in the presets for Node.js, and warn elsewhere.
+   * error with `process` and in the presets for Node.js, and warn elsewhere.
    */
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent';
   /** The file to which the log is appended, as JSON lines. Default: standard error. */
@@ -122,7 +122,7 @@ export interface BrokerOptions {
    */
   readonly shared?: boolean;
   /**
-   * Opens the control port for `connectBroker()`. The other entry points always open it.
+   * Opens the control port for `connectBroker()`. `process` and the commands always open it.
    * Default: false.
    */
   readonly control?: boolean;

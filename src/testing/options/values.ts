@@ -5,11 +5,9 @@
 
 import { ANY_FREE_PORT } from '../../base/addresses';
 import { ArgumentError } from '../../base/argument-error';
-import { OperatorError } from '../../base/operator-error';
-import { closestSetting } from '../../settings/closest-setting';
 import { REGISTRY_HOST, REGISTRY_PORT } from '../../settings/http-port';
 import { merge } from '../../settings/merge';
-import { isKnownSetting, type Properties } from '../../settings/settings';
+import type { Properties } from '../../settings/settings';
 import { check, rule } from '../helpers/arguments';
 import { OPTIONS } from './table';
 import type { BrokerOptions } from './types';
@@ -35,19 +33,9 @@ export function stringifySettings(
   return strings;
 }
 
-/**
- * Returns the option `settings`, together with the settings that other options stand for. Throws
- * an OperatorError for an unknown setting. This is stricter than for a properties file, which can
- * contain the settings of plug-ins.
- */
+/** Returns the option `settings`, together with the settings that other options stand for. */
 export function collectSettings(options: BrokerOptions): Properties {
   const explicitSettings = stringifySettings('settings', options.settings);
-  for (const name of explicitSettings.keys()) {
-    if (isKnownSetting(name)) continue;
-    throw new OperatorError(
-      `Unknown broker setting '${name}'. The closest match is '${closestSetting(name)}'.`,
-    );
-  }
   // Later sources win, so an option like `nodeId` overrides its entry in `settings`.
   return merge(buildRegistryDefaults(options), explicitSettings, deriveSettings(options));
 }
@@ -72,9 +60,9 @@ function deriveSettings(options: BrokerOptions): Properties {
   return settings;
 }
 
-/** Returns the option `port` as a list: the port of each node, or only that of the first. */
+/** Returns the option `port` as a list: the port of each node, only that of the first, or none. */
 export function listPorts({ port }: BrokerOptions): number[] {
-  return [port ?? ANY_FREE_PORT].flat();
+  return [port ?? []].flat();
 }
 
 /**

@@ -8,9 +8,9 @@ import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import type { RunnerOptions } from '../../index';
 import { childEnvironment } from '../../platform/process/child-isolation';
 import type { ReadyLine } from '../control/api';
+import type { RunnerOptions } from '../options/types';
 
 const CLI_SCRIPT = join(__dirname, '../../ottla.js');
 
@@ -81,13 +81,22 @@ export async function stopCommands(): Promise<void> {
   await Promise.all(Array.from(commands.values(), stopCommand));
 }
 
+/** Starts the command of a test runner, which combines the options with those of `ottla exec`. */
+export function startCommand(options: RunnerOptions, run: TestRun): Promise<BrokerCommand> {
+  return spawnCommand(CLI_SCRIPT, buildFlags(options, run), options);
+}
+
 /**
- * Starts a command, and resolves when its broker is ready. The command validates the options, and
- * combines them with those of `ottla exec`. It does not keep this process alive, and exits with it.
- * If it cannot start, rejects with the command's own message, if it has printed one.
+ * Runs `start --test` of the executable `script`, and resolves when its broker is ready. The
+ * command validates the options. It does not keep this process alive, and exits with it. If it
+ * cannot start, rejects with the command's own message, if it has printed one.
  */
-export async function startCommand(options: RunnerOptions, run: TestRun): Promise<BrokerCommand> {
-  const child = spawn(process.execPath, buildArguments(options, run), {
+export async function spawnCommand(
+  script: string,
+  flags: readonly string[],
+  options: RunnerOptions,
+): Promise<BrokerCommand> {
+  const child = spawn(process.execPath, [script, 'start', '--test', ...flags], {
     env: buildEnvironment(options),
     // The child shares our standard error. A pipe would fill up while this process is blocked.
     stdio: ['pipe', 'pipe', 'inherit'],
@@ -116,8 +125,8 @@ function parseStatus(line: string): ReadyLine | FailureLine {
   }
 }
 
-function buildArguments(options: RunnerOptions, run: TestRun): string[] {
-  const args = [CLI_SCRIPT, 'start', '--test', `--runner=${run.runner}`];
+function buildFlags(options: RunnerOptions, run: TestRun): string[] {
+  const args = [`--runner=${run.runner}`];
   if (run.hasSeveralWorkers) args.push('--several-workers');
   if (options.shared) args.push(`--shared=${run.id}`);
   return args;
@@ -158,7 +167,7 @@ function isRunning({ child }: BrokerCommand): boolean {
 }
 
 /** Resolves when the command has exited. A shared broker exits only after its last worker. */
-async function stopCommand(command: BrokerCommand): Promise<void> {
+export async function stopCommand(command: BrokerCommand): Promise<void> {
   if (!isRunning(command)) return;
   const { child } = command;
   // Otherwise this process could exit during the wait below.

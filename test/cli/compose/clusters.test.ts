@@ -1,12 +1,12 @@
 import { idOf, named, toSettings } from '../../../src/broker/plan/node-plan';
-import type { StartOptions } from '../../../src/cli/commands/start-options';
+import type { StartFlags } from '../../../src/cli/commands/start-options';
 import { hostAndPort } from '../../../src/settings/listeners';
 import { ComposeFiles } from './files';
 
 const place = new ComposeFiles();
 afterAll(() => place.end());
 
-async function plan(services: object, given: StartOptions = {}) {
+async function plan(services: object, given: StartFlags = {}) {
   const clusters = await place.setups({ services }, { data: place.path('data'), ...given });
   return clusters.map((setups) => ({
     nodes: setups.map(({ plan }) => ({ nodeId: Number(idOf(plan)), properties: toSettings(plan) })),
@@ -105,7 +105,7 @@ test('nodes of Redpanda form a cluster with their seed', async () => {
   ]);
 });
 
-test.each<[object, object, StartOptions, RegExp]>([
+test.each<[object, object, StartFlags, RegExp]>([
   [
     { KAFKA_BROKER_ID: 1 },
     broker('b', 2, { KAFKA_BROKER_ID: 1 }),
@@ -120,7 +120,7 @@ test.each<[object, object, StartOptions, RegExp]>([
     {},
     /service a: .*only 2 brokers/,
   ],
-  [{}, broker('b', 2), { host: '0.0.0.0' }, /--host is only for single nodes/],
+  [{}, broker('b', 2), { host: '0.0.0.0' }, /'host' is only for single nodes/],
 ])('the error in %j %j %j is named', async (ofFirst, b, options, message) => {
   await expect(plan({ a: broker('a', 1, ofFirst), b }, options)).rejects.toThrow(message);
 });

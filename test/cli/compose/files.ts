@@ -2,10 +2,10 @@
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { toSettings } from '../../../src/broker/plan/node-plan';
-import type { StartOptions } from '../../../src/cli/commands/start-options';
+import { type StartFlags, toNodeOptions } from '../../../src/cli/commands/start-options';
 import { planComposeNodes, readComposeFile } from '../../../src/cli/start/compose';
-import type { NodeSetup } from '../../../src/cli/start/setup';
 import { nodePlatform } from '../../../src/platform/node';
+import type { NodeSetup } from '../../../src/testing/embed/node-setup';
 import { Sandbox } from '../command';
 
 const platform = nodePlatform({ level: 'silent', keepsProcessAlive: false });
@@ -18,17 +18,24 @@ export class ComposeFiles extends Sandbox {
     return this.path(name);
   }
 
-  read(content: string | object, options: StartOptions = {}, shell = {}) {
-    return readComposeFile({ file: this.file(content), ...options }, shell, platform.log);
+  read(content: string | object, options: StartFlags = {}, shell = {}) {
+    return readComposeFile(options.file ?? this.file(content), toNodeOptions(options), {
+      ...platform,
+      variables: shell,
+    });
   }
 
   /** The nodes of each cluster. */
-  async setups(content: string | object, options: StartOptions = {}, shell = {}) {
+  async setups(content: string | object, options: StartFlags = {}, shell = {}) {
     const compose = await this.read(content, options, shell);
-    return planComposeNodes(compose, { 'log-level': 'silent', ...options }, platform);
+    return planComposeNodes(
+      compose,
+      toNodeOptions({ 'log-level': 'silent', ...options }),
+      platform,
+    );
   }
 
-  async singleNode(content: string | object, options: StartOptions = {}, shell = {}) {
+  async singleNode(content: string | object, options: StartFlags = {}, shell = {}) {
     const [setup] = (await this.setups(content, options, shell)).flat();
     const { plan, mainListener } = setup as NodeSetup;
     return { properties: toSettings(plan), topics: plan.topics, mainListener };

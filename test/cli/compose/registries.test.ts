@@ -1,4 +1,4 @@
-import type { StartOptions } from '../../../src/cli/commands/start-options';
+import type { StartFlags } from '../../../src/cli/commands/start-options';
 import { ComposeFiles, withKafka } from './files';
 
 const files = new ComposeFiles();
@@ -15,7 +15,7 @@ const registry = (variables: object = {}, fields: object = {}) => ({
 });
 
 /** The settings of each node that start with `ottla.registry.`, without those words. */
-async function registriesOf(file: object, options: StartOptions = {}) {
+async function registriesOf(file: object, options: StartFlags = {}) {
   const nodes = (await files.setups(file, options)).flat();
   return nodes.map(({ plan }) =>
     [...plan.settings]

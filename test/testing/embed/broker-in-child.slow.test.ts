@@ -8,37 +8,35 @@ import { connectBroker, startBroker } from '../../../src';
 const DIST = JSON.stringify(join(__dirname, '../../../dist'));
 const LONG_TIMEOUT = { timeout: 60_000 };
 
-const fork = jest.spyOn(childProcess, 'fork');
-const lastChild = (): ChildProcess => fork.mock.results.at(-1)?.value;
+const spawnSpy = jest.spyOn(childProcess, 'spawn');
+const lastChild = (): ChildProcess => spawnSpy.mock.results.at(-1)?.value;
 
-test.each([false, true])(
-  'with control: %s it has the same API as in the process',
-  async (control) => {
-    const options = { control, users: ['alice'] };
-    const inside = await startBroker(options);
-    const child = await startBroker({ ...options, process: true });
-    const shapeOf = (one: object) =>
-      Object.fromEntries(Reflect.ownKeys(one).map((key) => [key, typeof Reflect.get(one, key)]));
-    expect(shapeOf(child)).toEqual(shapeOf(inside));
-    expect(shapeOf(child.env)).toEqual(shapeOf(inside.env));
-    expect(child.security.kafkajs.sasl?.password).toBe(child.security.users.alice);
-    await Promise.all([inside.stop(), child.stop(), child.stop()]);
-    expect(lastChild().exitCode).toBe(0);
-    await expect(child.restart()).rejects.toThrow('Is the broker still running?');
-  },
-);
+test('it has the same API as in the process', async () => {
+  const options = { control: true, users: ['alice'], httpPort: 0 };
+  const inside = await startBroker(options);
+  const child = await startBroker({ ...options, process: true });
+  const shapeOf = (one: object) =>
+    Object.fromEntries(Reflect.ownKeys(one).map((key) => [key, typeof Reflect.get(one, key)]));
+  expect(shapeOf(child)).toEqual(shapeOf(inside));
+  expect(shapeOf(child.env)).toMatchObject(shapeOf(inside.env));
+  expect(child.brokers).toEqual([`${child.host}:${child.port}`]);
+  expect(child.security.kafkajs.sasl?.password).toBe(child.security.users.alice);
+  await Promise.all([inside.stop(), child.stop(), child.stop()]);
+  expect(lastChild().exitCode).toBe(0);
+  await expect(child.restart()).rejects.toThrow('Is the broker still running?');
+});
+
+test('it inherits nothing from ottla exec', async () => {
+  process.env.OTTLA_EXEC_OPTIONS = JSON.stringify({ options: { nodes: 3 } });
+  await using broker = await startBroker({ process: true }).finally(() => {
+    delete process.env.OTTLA_EXEC_OPTIONS;
+  });
+  expect(broker.brokers).toHaveLength(1);
+});
 
 test('it responds while this process is blocked, and keeps its data across kill and stop', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'ottla-child-'));
-  const lines: string[] = [];
-  const onLog = (line: string) => void lines.push(line);
-  const broker = await startBroker({
-    process: true,
-    control: true,
-    dataDir,
-    logLevel: 'info',
-    onLog,
-  });
+  const broker = await startBroker({ process: true, dataDir });
   const script = `require(${DIST}).connectBroker().then((broker) =>
     broker.produce('orders', [{ value: 'tea' }], { timeout: 60000 }))`;
   const env = { ...process.env, ...broker.env };
@@ -46,7 +44,6 @@ test('it responds while this process is blocked, and keeps its data across kill 
   await broker.kill();
   await broker.restart();
   await broker.stop();
-  expect(JSON.parse(lines[0] ?? '')).toHaveProperty('level');
 
   const again = await startBroker({ process: true, dataDir });
   expect(await again.messages('orders', LONG_TIMEOUT)).toMatchObject([
@@ -56,19 +53,15 @@ test('it responds while this process is blocked, and keeps its data across kill 
   rmSync(dataDir, { recursive: true });
 });
 
-test('a start that fails has the same error as in the process, and leaves no child', async () => {
+test('a start that fails has the same message as in the process', async () => {
   const other = await startBroker();
   for (const options of [
     { port: other.port },
     { settings: { nope: 1 } },
     { topics: 'a' as never },
   ]) {
-    const { name, message } = await startBroker(options).then(fail, (error) => error);
-    await expect(startBroker({ ...options, process: true })).rejects.toMatchObject({
-      name,
-      message,
-    });
-    expect(lastChild().exitCode).toBe(0);
+    const { message } = await startBroker(options).then(fail, (error) => error);
+    await expect(startBroker({ ...options, process: true })).rejects.toThrow(message);
   }
   await other.stop();
 });
@@ -84,20 +77,12 @@ test('if the child dies, failed rejects, and so do the helpers', async () => {
 
   const starting = startBroker({ process: true });
   lastChild().kill('SIGKILL');
-  await expect(starting).rejects.toThrow('got SIGKILL');
-});
-
-test('a message that other code in the child sends does not hide its death', async () => {
-  const broker = await startBroker({ process: true });
-  for (const message of [{ 'watch:require': [] }, 'text', null])
-    lastChild().emit('message', message);
-  lastChild().kill('SIGKILL');
-  await expect(broker.failed).rejects.toThrow('got SIGKILL');
+  await expect(starting).rejects.toThrow('the broker exited as it started');
 });
 
 test('the child ignores Ctrl-C, and the options that this process got', async () => {
   process.env.NODE_OPTIONS = '--require ./does-not-exist';
-  const broker = await startBroker({ process: true, control: true }).finally(() => {
+  const broker = await startBroker({ process: true }).finally(() => {
     delete process.env.NODE_OPTIONS;
   });
   if (process.platform !== 'win32') lastChild().kill('SIGINT');

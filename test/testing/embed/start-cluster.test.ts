@@ -10,7 +10,7 @@ import { startCluster } from '../../../src/testing/embed/start-cluster';
 import { eventually } from '../../support/eventually';
 import { ask, liveBrokers, others } from './cluster-requests';
 
-test('a listener that is missing from advertised.listeners is not advertised', async () => {
+test('a listener that is missing from advertised.listeners is not given to clients', async () => {
   const protocols = ['PLAINTEXT', 'INSIDE', 'CONTROLLER'].map((name) => `${name}:PLAINTEXT`);
   await using broker = await startBroker({
     settings: {
@@ -19,9 +19,9 @@ test('a listener that is missing from advertised.listeners is not advertised', a
       'advertised.listeners': 'PLAINTEXT://127.0.0.1:0',
     },
   });
-  const ports = broker.brokers.map((address) => Number(address.split(':')[1]));
-  expect(await Promise.all(ports.map(liveBrokers))).toEqual([[1], []]);
-  expect(broker.advertised).toEqual([broker.brokers[0]]);
+  expect(await liveBrokers(broker.port)).toEqual([1]);
+  expect(broker.brokers).toEqual([`127.0.0.1:${broker.port}`]);
+  expect(broker.advertised).toEqual(broker.brokers);
 });
 
 test('a broker returns the address it listens on and the advertised address', async () => {

@@ -2,12 +2,12 @@
 import { planOf } from '../../../src/broker/plan/node-plan';
 import { workerFile } from '../../../src/broker/worker-file';
 import { runEmbedded } from '../../../src/cli/start/run-embedded';
-import type { NodeSetup } from '../../../src/cli/start/setup';
 import { nodePlatform } from '../../../src/platform/node';
 import { openControlPort } from '../../../src/testing/control/server';
 import { toClientSecurity } from '../../../src/testing/embed/client-security';
 import { EmbeddedCluster } from '../../../src/testing/embed/embedded-cluster';
 import { EmbeddedNode } from '../../../src/testing/embed/embedded-node';
+import { type NodeSetup, toTestOptions } from '../../../src/testing/embed/node-setup';
 import { VirtualProcess } from '../../../src/testing/embed/process/virtual-process';
 import { withHelpers } from '../../../src/testing/with-helpers';
 
@@ -20,7 +20,7 @@ test('a command names the node that is no longer running', async () => {
   jest.spyOn(EmbeddedNode.prototype, 'start').mockResolvedValue();
   jest.spyOn(EmbeddedCluster.prototype, 'start').mockResolvedValue();
   const setup = { plan: planOf(new Map([['node.id', '2']])) } as NodeSetup;
-  const starting = runEmbedded([[setup]], {} as never, platform, { testOptions: undefined });
+  const starting = runEmbedded([[setup]], toTestOptions({}), platform);
   await expect(starting).rejects.toThrow('Node 2 has stopped during startup.');
 });
 

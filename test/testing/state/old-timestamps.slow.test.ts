@@ -118,9 +118,9 @@ test('embedded nodes without the test helpers count from the timestamp', async (
   ]);
   const open = planOf(settings, [{ topic: 't' }]);
   const plan = completeSingleNode(withDefaultListener(open, { host: 'localhost', port: 0 }));
-  const running = await runEmbedded([[{ plan, variables: {} }]], { memory: true }, nodePlatform(), {
-    testOptions: undefined,
-  });
+  const options = { isForTests: false, isInMemory: true };
+  const setup = { plan, localHost: () => 'localhost' };
+  const running = await runEmbedded([[setup]], options, nodePlatform());
   atEnd(() => running.stop());
   const port = Number(running.clusters[0]?.[0]?.address?.split(':')[1]);
   const records = buildBatch([{ timestamp: OLD, value: Buffer.from('old') }]);

@@ -3,12 +3,13 @@
  * container. Source: Redpanda's reference of `rpk redpanda start` and of its properties.
  */
 
+import { DEFAULT_PORT } from '../../../base/addresses';
 import { OperatorError } from '../../../base/operator-error';
 import { type NodePlan, planOf } from '../../../broker/plan/node-plan';
 import { STANDARD_AUTHORIZER } from '../../../security/authorizer/create-authorizer';
 import { DEFAULT_REGISTRY_PORT } from '../../../settings/http-port';
 import { type Endpoint, isWildcardAddress } from '../../../settings/listeners';
-import { DEFAULT_PORT, toList } from '../../shared/values';
+import { toList } from '../../shared/values';
 import type { Container, Variables } from '../container';
 import {
   type AddressSource,

@@ -1,6 +1,7 @@
-/** Applies `--port`, `--host` and `--advertised-host` to listeners from any source. */
+/** Applies `port`, `host` and `advertisedHost` to listeners from any source. */
 
 import { isLoopback } from '../../base/addresses';
+import { OperatorError } from '../../base/operator-error';
 import { isSingleNodeCluster } from '../../broker/format/log-dirs';
 import {
   clientListeners,
@@ -12,28 +13,27 @@ import {
 } from '../../broker/plan/node-plan';
 import { type Endpoint, isWildcardAddress } from '../../settings/listeners';
 import { Settings } from '../../settings/settings';
-import { ExitError, USAGE } from '../shared/output';
 
-interface AddressFlags {
+interface AddressOptions {
   readonly port: number | undefined;
   readonly host: string | undefined;
   readonly advertisedHost: string | undefined;
-  /** The listener that the flags change, if the caller knows it. */
+  /** The listener that the options change, if the caller knows it. */
   readonly mainListener: string | undefined;
-  /** Whether `--set` has `advertised.listeners`. */
+  /** Whether `settings` has `advertised.listeners`. */
   readonly hasAdvertisedOverride: boolean;
 }
 
 /**
  * Changes the address of the listener that applications use. On a single node, the other listeners
- * adapt: they move to free ports if `--port` is 0 or collides with them, and they follow a `--host`
+ * adapt: they move to free ports if `port` is 0 or collides with them, and they follow a `host`
  * that is a loopback address.
  *
- * Throws ExitError if there is no listener for clients, and OperatorError for invalid settings.
+ * Throws an OperatorError if there is no listener for clients, or for invalid settings.
  */
-export function applyAddressFlags(plan: NodePlan, flags: AddressFlags): NodePlan {
-  const { port, host } = flags;
-  const target = findTargetListener(plan, flags);
+export function applyAddressOptions(plan: NodePlan, options: AddressOptions): NodePlan {
+  const { port, host } = options;
+  const target = findTargetListener(plan, options);
   const isSingleNode = isSingleNodeCluster(new Settings(toSettings(plan)));
 
   const needsFreePort = (listener: Endpoint): boolean =>
@@ -52,13 +52,13 @@ export function applyAddressFlags(plan: NodePlan, flags: AddressFlags): NodePlan
     return movePortIfNeeded({ ...listener, host: newHost });
   });
 
-  const advertised = listAdvertisedEndpoints(plan, flags).map((endpoint) => {
+  const advertised = listAdvertisedEndpoints(plan, options).map((endpoint) => {
     if (endpoint.name !== target.name) return movePortIfNeeded(endpoint);
-    // If `--set` advertises another port, such as that of a proxy, `--port` leaves it alone.
-    const followsListener = !flags.hasAdvertisedOverride || endpoint.port === target.port;
+    // If `settings` advertises another port, such as that of a proxy, `port` leaves it alone.
+    const followsListener = !options.hasAdvertisedOverride || endpoint.port === target.port;
     return {
       name: endpoint.name,
-      host: chooseAdvertisedHost(endpoint.host, flags),
+      host: chooseAdvertisedHost(endpoint.host, options),
       port: followsListener && port !== undefined ? port : endpoint.port,
     };
   });
@@ -68,23 +68,23 @@ export function applyAddressFlags(plan: NodePlan, flags: AddressFlags): NodePlan
   return { ...plan, listeners, advertised, bootstrapServers };
 }
 
-function findTargetListener(plan: NodePlan, flags: AddressFlags): Endpoint {
+function findTargetListener(plan: NodePlan, options: AddressOptions): Endpoint {
   const candidates = clientListeners(plan);
   const listener =
-    named(candidates, flags.mainListener) ??
+    named(candidates, options.mainListener) ??
     mainListener(candidates, plan.advertised, interBrokerName(plan));
   if (listener !== undefined) return listener;
-  throw new ExitError(
-    USAGE,
-    'ottla: --port, --host and --advertised-host change a listener for clients, but the ' +
-      'setting listeners contains none.',
+  throw new OperatorError(
+    ({ formatName }) =>
+      `'${formatName('port')}', '${formatName('host')}' and '${formatName('advertisedHost')}' ` +
+      'change a listener for clients, but the setting listeners contains none.',
   );
 }
 
-/** Returns the entries of `advertised.listeners` before the flags change them. */
+/** Returns the entries of `advertised.listeners` before the options change them. */
 function listAdvertisedEndpoints(
   plan: NodePlan,
-  { advertisedHost }: AddressFlags,
+  { advertisedHost }: AddressOptions,
 ): readonly Endpoint[] {
   if (plan.advertised.length > 0 || advertisedHost === undefined) return plan.advertised;
   // Once the setting exists, clients learn only the listeners in it, so it must have them all.
@@ -94,9 +94,12 @@ function listAdvertisedEndpoints(
   );
 }
 
-function chooseAdvertisedHost(currentHost: string, { host, advertisedHost }: AddressFlags): string {
+function chooseAdvertisedHost(
+  currentHost: string,
+  { host, advertisedHost }: AddressOptions,
+): string {
   if (advertisedHost !== undefined) return advertisedHost;
-  // Clients cannot reach a listener at a loopback address if `--host` names another address.
+  // Clients cannot reach a listener at a loopback address if `host` names another address.
   if (host !== undefined && !isWildcardAddress(host) && isLoopback(currentHost)) return host;
   return currentHost;
 }
