@@ -93,9 +93,9 @@ test('--users-file takes users with their passwords', async () => {
 });
 
 test.each([
-  [['--user', '../alice'], /--user needs a name/],
+  [['--user', '../alice'], /a user needs a name/],
   [['--tls', '--set', 'controller.quorum.voters=1@a:1,2@b:1'], /only for single nodes/],
-  [['--tls', '--set', 'ssl.keystore.location=a.jks'], /remove either --tls or ssl.keystore/],
+  [['--tls', '--set', 'ssl.keystore.location=a.jks'], /'--tls' generates .* or ssl.keystore/],
   [['--user', 'ann', '--user', 'Ann'], /must differ in more than case/],
   [['--users-file', 'missing.properties'], /cannot read the properties file/],
 ])('the command rejects %j', async (options, message) => {

@@ -100,6 +100,7 @@ export const NODE_ENTRY_POINTS: readonly EntryPoint[] = [
     name: 'startBroker() with process',
     baseOptions: { control: true, process: true },
     lacks: ['onLog'],
+    describeRefusal: (option) => new RegExp(`startBroker: .*'${option}'`),
   },
   defineLibrary('startCluster'),
   exec,

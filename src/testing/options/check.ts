@@ -143,14 +143,14 @@ function findConflict(options: BrokerOptions, nodeCount: number | undefined): Te
     return (language) =>
       `'${language.formatName('registryPort')}' runs a schema registry, but 'registry' is false.`;
   }
+  if (options.process && options.onLog !== undefined) {
+    return "a child process cannot call 'onLog'. Use 'logFile'.";
+  }
   if (options.onLog !== undefined && options.logFile !== undefined) {
     return "the log goes either to 'onLog' or to 'logFile'.";
   }
   if (options.onLog !== undefined && options.logLevel === undefined) {
     return "'onLog' needs a 'logLevel'.";
-  }
-  if (options.process && options.onLog !== undefined) {
-    return "a child process cannot call 'onLog'. Use 'logFile'.";
   }
   if (options.process && options.control === false) {
     return "'process' needs the control port, but 'control' is false.";

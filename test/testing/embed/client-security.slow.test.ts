@@ -108,8 +108,8 @@ test('users close all listeners to anonymous clients, whatever their passwords c
       .then(() => admin.listTopics())
       .finally(() => admin.disconnect());
   };
-  expect(broker.brokers).toHaveLength(2);
-  for (const address of broker.brokers) {
+  expect(broker.advertised).toHaveLength(2);
+  for (const address of broker.advertised) {
     expect(await topicsAt(address, broker.security.kafkajs)).toEqual([]);
     await expect(topicsAt(address, {})).rejects.toThrow();
   }

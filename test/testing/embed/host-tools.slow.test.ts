@@ -7,7 +7,7 @@ import { JEST, NODE, newProject, runIn, VITEST } from '../runners/project';
 /** Needs a worker process (the schema), a worker thread (the large batch), packages and lazy parts. */
 const USE_BROKER = `
   async function useBroker(options) {
-    const logging = { logLevel: 'info', onLog() {} };
+    const logging = { logFile: 'broker.log' };
     const broker = await startBroker({ registry: true, waitTimeout: 100_000, ...logging, ...options });
     try {
       await broker.registerSchema('orders-value', { type: 'string' });
