@@ -181,7 +181,7 @@ export function parseTopicLists(lists: readonly string[] = []): PlannedTopic[] {
 }
 
 /** Parses the value of `--log-level`. Throws ExitError for an unknown level. */
-export function parseLogLevel(text: string): (typeof LOG_LEVELS)[number] {
+function parseLogLevel(text: string): (typeof LOG_LEVELS)[number] {
   const level = LOG_LEVELS.find((name) => name === text);
   if (level !== undefined) return level;
   throw new ExitError(USAGE, `ottla: --log-level must be one of ${LOG_LEVELS.join(', ')}.`);
