@@ -47,7 +47,7 @@ func (args Args) MarshalJSON() ([]byte, error) {
 }
 
 // SetUpSuiteBroker runs `ottla start --test`. The broker also exits if this process is killed.
-// Under `ottla exec`, it takes the options or the broker of that command.
+// Under `ottla exec`, it takes the options of that command.
 func SetUpSuiteBroker(options Args) (*Broker, error) {
 	encoded, err := json.Marshal(options)
 	if err != nil {

@@ -45,18 +45,18 @@ test('after a shared broker was killed, the next worker starts a new one', async
   expect((await startWorker(flags)).broker.clusterId).not.toBe(first.broker.clusterId);
 });
 
-test('the broker of exec serves one worker at a time, and is reset for all but the first', async () => {
+test('only workers that share a broker and have no options get that of exec, as it is', async () => {
   const script = 'console.log(JSON.stringify(process.env)); setInterval(() => {}, 1000);';
   const env = JSON.parse((await start(['exec', process.execPath, '-e', script])).line);
   const execBroker = await connectBroker(env.OTTLA_URL, { token: env.OTTLA_TOKEN });
   await execBroker.produce('orders', [{ value: 'prepared' }]);
-  const first = await startWorker([], env);
-  expect((await startWorker([], env)).broker.clusterId).not.toBe(execBroker.clusterId);
-  expect(await first.broker.messages('orders')).toHaveLength(1);
-  await first.server.stop();
-  const next = await startWorker([], env);
-  expect(next.broker.clusterId).toBe(execBroker.clusterId);
-  await expect(next.broker.messages('orders')).rejects.toThrow('does not exist');
+  const shared = `--shared=${randomUUID()}`;
+  for (const flags of [[], [shared, '--seed=1']]) {
+    expect((await startWorker(flags, env)).broker.clusterId).not.toBe(execBroker.clusterId);
+  }
+  await (await startWorker([shared], env)).server.stop();
+  const { broker } = await startWorker([shared], env);
+  expect(await broker.messages('orders')).toHaveLength(1);
 });
 
 test.each(['--data-dir', '--client-files'])(

@@ -162,10 +162,9 @@ async function describeBroker(report: Report) {
 
 const BROKER_OF_EXEC = { nodes: 3, isStrict: true, autoCreate: 'false' };
 
-export function testExecBroker(mode: Mode, options: Options = {}): Case {
-  const condition = options.shared ? 'with shared' : 'without options';
+export function testExecBroker(mode: Mode, options: Options): Case {
   return {
-    name: `${describeMode(mode)}: ${condition}, uses the broker of exec`,
+    name: `${describeMode(mode)}: with ${JSON.stringify(options)}, uses the broker of exec`,
     run: () =>
       runUnderExec({ ...mode, options }, async (reports, execCount) => {
         equal(execCount, reports.length, 'A worker has started its own broker.');
@@ -174,14 +173,13 @@ export function testExecBroker(mode: Mode, options: Options = {}): Case {
   };
 }
 
-export function testInheritance(entryPoint: EntryPoint): Case {
-  const mode = { entryPoint, workers: WORKERS };
+export function testInheritance(mode: Mode): Case {
   return {
     name: `${describeMode(mode)}: without options, each has a broker like that of exec`,
     run: () =>
       runUnderExec({ ...mode, options: {} }, async (reports, execCount) => {
-        equal(observe.countBrokers(reports), WORKERS);
-        equal(execCount, entryPoint.hidesWorkerCount ? 1 : 0);
+        equal(observe.countBrokers(reports), mode.workers);
+        equal(execCount, 0);
         for (const report of reports) deepEqual(await describeBroker(report), BROKER_OF_EXEC);
       }),
   };

@@ -28,8 +28,6 @@ export interface EntryPoint {
   /** What a runner must advise if its workers collide. */
   readonly oneWorkerFlag?: string;
   readonly resetsByDefault?: boolean;
-  /** If a runner does not say how many workers it has, one of them gets the broker of `exec`. */
-  readonly hidesWorkerCount?: boolean;
   /** Writes the files that depend on the options, and returns the command that runs the tests. */
   setUp(project: Project): Promise<string[]>;
   /** The error for an option that it does not have. */

@@ -95,7 +95,6 @@ const junit: EntryPoint = {
   lacks: ['shared'],
   oneWorkerFlag: '-DforkCount=1',
   resetsByDefault: true,
-  hidesWorkerCount: true,
   setUp: (project) => setUpLauncher(project, OTTLA_TEST),
   describeRefusal,
 };

@@ -84,7 +84,6 @@ const nodeTest: EntryPoint = {
   name: 'node:test',
   kind: 'runner',
   oneWorkerFlag: '--test-concurrency=1',
-  hidesWorkerCount: true,
   async setUp(project) {
     const files = copyTestFiles(project, 'with-node-test.mjs', '#.test.mjs');
     const concurrency = project.isSerial ? 1 : project.workers;

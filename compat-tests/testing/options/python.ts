@@ -27,7 +27,7 @@ function writeOptions({ dir, options }: Project): Options {
 
 async function setUpPytest(project: Project, adapter: string): Promise<string[]> {
   const files = copyTestFiles(project, adapter, 'test_#.py');
-  const flags = ['-p', 'no:asyncio'];
+  const flags = ['-p', 'no:asyncio', '--verbose'];
   if (project.workers > 1) flags.push('-n', `${project.workers}`, '--dist=loadfile');
   if (project.isSerial) flags.push('-n', '0');
   return [await python(), '-m', 'pytest', ...flags, ...files];

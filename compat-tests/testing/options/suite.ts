@@ -58,17 +58,19 @@ function listCollisionTests(entryPoint: EntryPoint, batch = EXCLUSIVE): Case[] {
 }
 
 function listExecTests(entryPoint: EntryPoint): Case[] {
-  if (entryPoint === exec) return [checks.testInheritance(entryPoint)];
-  if (entryPoint.kind !== 'runner') return [checks.testIndependence(entryPoint)];
   const single = { entryPoint, workers: 1 };
   const parallel = { entryPoint, workers: WORKERS };
+  if (entryPoint === exec) return [checks.testInheritance(parallel)];
+  if (entryPoint.kind !== 'runner') return [checks.testIndependence(entryPoint)];
+  const tests = [single, parallel].flatMap((mode) => [
+    checks.testInheritance(mode),
+    checks.testMerge(mode),
+  ]);
+  if (!hasOption(entryPoint, 'shared')) return tests;
   return [
-    checks.testExecBroker(single),
-    checks.testExecBroker({ ...parallel, isSerial: true }),
-    ...(hasOption(entryPoint, 'shared') ? [checks.testExecBroker(parallel, { shared: true })] : []),
-    checks.testInheritance(entryPoint),
-    checks.testMerge(single),
-    checks.testMerge(parallel),
+    ...tests,
+    checks.testExecBroker(single, { shared: true, resetBeforeEach: false }),
+    checks.testExecBroker(parallel, { shared: true }),
   ];
 }
 
@@ -119,7 +121,7 @@ export const suites: readonly OwnBrokersSuite[] = [
     cases: toMatrix(OTHER_LANGUAGES, [
       ...JAVA_ENTRY_POINTS.flatMap(listTests),
       ...listCollisionTests(mavenForks, fixedPort),
-      checks.testInheritance(mavenForks),
+      checks.testInheritance({ entryPoint: mavenForks, workers: WORKERS }),
     ]),
   },
 ].map((part) => ({ ...part, name: 'options', broker: 'own', end: stopExternalRegistry }));

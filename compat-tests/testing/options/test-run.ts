@@ -14,8 +14,8 @@ import type { EntryPoint, Options } from './entry-point';
 
 /** Maven may have to download its plugins first. */
 const TIMEOUT_MS = 600_000;
-/** Jest, Maven and parallel.js print this at once. Other adapters report the step `failure`. */
-const WORKER_FAILURE = /FAIL/;
+/** Jest, pytest, Maven and parallel.js print this at once. Others report the step `failure`. */
+const WORKER_FAILURE = /FAIL|\] ERROR /;
 
 /** What a test knows about its broker. */
 export interface Report {

@@ -8,7 +8,7 @@ import os
 import re
 from contextlib import ExitStack, suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Generator, Iterator, Sequence
+from typing import TYPE_CHECKING, Any, Generator, Iterator
 
 import pytest
 
@@ -150,10 +150,9 @@ def _stop(config: pytest.Config) -> None:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
-    # Under `ottla exec`, the application may read the variables as soon as it is imported.
-    may_replace_exec = "OTTLA_EXEC_OPTIONS" in os.environ and (
-        "PYTEST_XDIST_WORKER" in os.environ or _read_ini(early_config)
-    )
+    # Under `ottla exec`, the application may read the variables as soon as it is imported. A suite
+    # without options may not use our fixtures at all, and then needs the broker of `exec`.
+    may_replace_exec = "OTTLA_EXEC_OPTIONS" in os.environ and _read_ini(early_config)
     if may_replace_exec or early_config.getini("ottla_early"):
         from ottla import OttlaError
 
@@ -171,7 +170,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 @pytest.hookimpl(optionalhook=True)
-def pytest_xdist_setupnodes(config: pytest.Config, specs: Sequence[object]) -> None:
+def pytest_xdist_setupnodes(config: pytest.Config) -> None:
     """Runs in xdist's main process, which has no tests, before it starts the workers."""
     # A worker may need the port of this broker.
     _stop(config)
@@ -179,10 +178,8 @@ def pytest_xdist_setupnodes(config: pytest.Config, specs: Sequence[object]) -> N
         from ottla import ArgumentError
         from ottla._runner import check_options
 
-        # The fixture may add `shared`. In that case, the workers check the complete options.
-        workers = 1 if _find_options_fixtures(config) else len(specs)
         try:
-            check_options(options, workers)
+            check_options(options)
         except ArgumentError as error:
             raise pytest.UsageError(error) from None
 

@@ -101,8 +101,6 @@ def test_an_error_of_the_command_has_the_names_of_python():
         ("ottla_strict = perhaps", "ottla_strict is invalid"),
         ("ottla_settings = a", "ottla_settings is invalid"),
         ("ottla_shared = true\nottla_reset_before_each = true", "shared or reset_before_each"),
-        ("ottla_port = 9092", "port 9092*shared*-n 0"),
-        ("ottla_data_dir = data", "data_dir*shared*-n 0"),
     ],
 )
 def test_a_wrong_ini_file_fails_before_the_workers_start(pytester, lines, message):
@@ -181,7 +179,7 @@ def test_arguments_of_reset_can_keep_the_topics_without_their_messages(pytester,
 @pytest.mark.parametrize("reset, shared", [("messages", False), ({"topics": 1}, False), ({}, True)])
 def test_wrong_arguments_of_reset_are_refused(reset, shared):
     with pytest.raises(ArgumentError, match="reset_before_each"):
-        check_options({"reset_before_each": reset, "shared": shared}, workers=1)
+        check_options({"reset_before_each": reset, "shared": shared})
 
 
 @pytest.mark.parametrize("name, value", [("reset_before_each", False), ("shared", True)])
@@ -220,6 +218,17 @@ def test_one_worker_or_a_shared_broker_can_have_a_fixed_port(pytester, workers, 
     pytester.runpytest_subprocess(f"-n{workers}", "--dist=each").assert_outcomes(passed=workers)
 
 
+@pytest.mark.parametrize("early", [False, True])
+def test_workers_that_collide_on_a_port_say_what_to_do(pytester, early):
+    port = find_free_port()
+    pytester.makeini(f"[pytest]\nottla_port={port}\nottla_early={early}")
+    pytester.makepyfile("def test(kafka): pass")
+    with socket.create_server(("localhost", port)):
+        result = pytester.runpytest_subprocess(*TWO_WORKERS)
+    assert result.ret != 0
+    pytest.LineMatcher(result.outlines + result.errlines).fnmatch_lines([f"*{port}*shared*-n 0*"])
+
+
 def test_a_shared_broker_outlives_the_worker_that_started_it(tmp_path, monkeypatch):
     flags = ["--runner=pytest", f"--shared={tmp_path}"]
     first = Process("{}", flags)
@@ -250,7 +259,7 @@ def test_under_exec_imports_see_the_broker_of_the_options_fixture(pytester, work
     run_under_exec(pytester, "pytest", *workers).assert_outcomes(passed=count)
 
 
-def test_under_exec_only_a_class_with_options_starts_its_own_broker(pytester):
+def test_under_exec_only_a_class_that_is_just_shared_uses_the_broker_of_exec(pytester):
     pytester.makepyfile("""
         import os
         from ottla.unittest import KafkaTestCase
@@ -260,12 +269,12 @@ def test_under_exec_only_a_class_with_options_starts_its_own_broker(pytester):
             def test(self):
                 assert len(self.kafka.brokers) == 2
                 assert os.environ["MINE"] == self.kafka.bootstrap_servers
-                assert (self.kafka.bootstrap_servers != OF_EXEC) == ("topics" in self.kafka_options)
+                assert (self.kafka.bootstrap_servers == OF_EXEC) == (type(self) is Shared)
 
-        class WithoutResets(Plain):
-            kafka_options = {"reset_before_each": False}
+        class Shared(Plain):
+            kafka_options = {"shared": True, "reset_before_each": False}
 
         class WithTopics(Plain):
-            kafka_options = {"topics": [{"topic": "orders", "replication_factor": 1}]}
+            kafka_options = {"shared": True, "topics": [{"topic": "a", "replication_factor": 1}]}
     """)
     run_under_exec(pytester, "unittest").stderr.fnmatch_lines(["Ran 3 tests*", "OK"])

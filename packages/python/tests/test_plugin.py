@@ -128,10 +128,29 @@ def test_each_worker_has_its_own_broker_before_the_imports(pytester):
 
 @pytest.mark.parametrize("workers, count", [([], 1), (TWO_WORKERS, 2)])
 def test_the_options_of_ottla_exec_apply(pytester, workers, count):
+    pytester.makeini("[pytest]\nottla_early = true")
     pytester.makepyfile(READS_AT_IMPORT)
     ottla = [sys.executable, "-m", "ottla", "exec", "--topics", "orders:6", "--"]
     pytester.run(*ottla, sys.executable, "-m", "pytest", *workers).assert_outcomes(passed=count)
     assert len(list(pytester.path.glob("broker-*"))) == count
+
+
+@pytest.mark.parametrize("workers, count", [([], 1), (TWO_WORKERS, 2)])
+@pytest.mark.parametrize(
+    "line, parameter", [("ottla_shared = true", "kafka"), ("", "kafka=ottla.Broker.connect()")]
+)
+def test_tests_can_use_the_broker_of_ottla_exec(pytester, workers, count, line, parameter):
+    pytester.makeini(f"[pytest]\n{line}")
+    pytester.makepyfile(f"""
+        import json, os, ottla
+
+        def test({parameter}):
+            assert kafka.bootstrap_servers == os.environ["KAFKA_BOOTSTRAP_SERVERS"]
+            of_exec = json.loads(os.environ["OTTLA_EXEC_OPTIONS"])["controlUrl"]
+            assert os.environ["OTTLA_URL"] == of_exec
+    """)
+    ottla = [sys.executable, "-m", "ottla", "exec", "--"]
+    pytester.run(*ottla, sys.executable, "-m", "pytest", *workers).assert_outcomes(passed=count)
 
 
 @pytest.mark.parametrize(

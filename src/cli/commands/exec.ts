@@ -177,15 +177,18 @@ async function explainFailure(
 
 /** If a service and its tests use different brokers, a test that expects no message passes. */
 async function warnOfStrayClients(broker: TestBroker): Promise<void> {
-  const address = broker.bootstrapServers;
   const request = (await broker.requests()).at(-1);
   if (request === undefined) return;
-  printError(
+  const lines = [
     `ottla: the client ${JSON.stringify(request.clientId)} used the broker of exec at ` +
-      `${address}, but the tests started their own, because they have options or several ` +
-      "workers. If your service has a fixed address, move 'port' or 'file' from exec to the " +
-      'options of the tests.',
-  );
+      `${broker.bootstrapServers}, but the tests started their own. To use one broker:`,
+    "- Make 'shared' the only option of the tests, and give the others to exec (not in Java).",
+    '- Or replace the preset, fixture or annotation and its options with connectBroker(), ' +
+      'Broker.connect() in Python, or Ottla.connect() in Java.',
+    "- If the client has a fixed address, move 'port' or 'file' from exec to the tests' options.",
+    '- If it reads the address as pytest imports it, set ottla_early = true.',
+  ];
+  printError(lines.join('\n'));
 }
 
 /** Receives the broker's log as JSON lines, and keeps it out of the command's output. */

@@ -23,7 +23,6 @@ export const TEST_OPTIONS = {
     type: 'string',
     describe: 'The name of the test runner. With it, the options of `ottla exec` apply.',
   },
-  'several-workers': { type: 'boolean', describe: 'The --runner has more than one worker.' },
   shared: { type: 'string', describe: 'All workers of the --runner with this id share a broker.' },
   json: { type: 'boolean', describe: 'A start error is a line of JSON too, as with --runner.' },
   language: {
@@ -34,7 +33,6 @@ export const TEST_OPTIONS = {
 
 type Flags = FlagValues & {
   readonly runner?: string;
-  readonly 'several-workers'?: boolean;
   readonly shared?: string;
   readonly json?: boolean;
   readonly language?: string;
@@ -90,19 +88,15 @@ function printErrorAsJson(message: string): void {
 }
 
 function startBroker(flags: Flags): Promise<ChildBroker> {
-  const { runner, shared: sharedRunId, 'several-workers': hasSeveralWorkers = false } = flags;
+  const { runner, shared: sharedRunId } = flags;
   const flagOptions = parseFlags(flags);
   checkOptions('command', flagOptions);
   const entryPoint = runner !== undefined && PRESET_RUNNERS.includes(runner) ? 'runner' : 'command';
   const options = mergeOptions(readOptionsVariable('OTTLA_OPTIONS', entryPoint), flagOptions);
   const defaults = readOptionsVariable('OTTLA_DEFAULT_OPTIONS', 'command');
 
-  if (runner !== undefined) {
-    return chooseBroker({ runner, options, defaults, hasSeveralWorkers, sharedRunId });
-  }
-  if (sharedRunId !== undefined || hasSeveralWorkers) {
-    throw new ExitError(USAGE, 'ottla: --shared and --several-workers need --runner.');
-  }
+  if (runner !== undefined) return chooseBroker({ runner, options, defaults, sharedRunId });
+  if (sharedRunId !== undefined) throw new ExitError(USAGE, 'ottla: --shared needs --runner.');
   return startChildBroker(mergeOptions(defaults, options));
 }
 

@@ -1,8 +1,8 @@
 /**
- * Chooses the broker for a worker of a test runner: that of `ottla exec`, one that the workers
- * share, or its own. This is the only place that does so, for all languages.
+ * Chooses the broker for a worker of a test runner: its own, one that the workers share, or that
+ * of `ottla exec`. This is the only place that does so, for all languages.
  */
-import { existsSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { Server, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { inspect } from 'node:util';
@@ -16,7 +16,7 @@ import { type ExecContext, readExecContext } from '../../testing/options/exec-co
 import type { BrokerOptions } from '../../testing/options/types';
 import { printError } from '../shared/output';
 import { type ChildBroker, startChildBroker } from './child-broker';
-import { listenOrConnect, lockUntilExit } from './local-socket';
+import { listenOrConnect } from './local-socket';
 import { inheritOptions, mergeOptions } from './merge';
 
 /** The worker of a test runner that has started this process. */
@@ -27,8 +27,6 @@ interface RunnerWorker {
   readonly options: BrokerOptions;
   /** What the integration of the runner sets unless the user does. */
   readonly defaults: BrokerOptions;
-  /** False if there is one worker, or if the runner does not say. */
-  readonly hasSeveralWorkers: boolean;
   /** With the option `shared`, an id that all workers of this run have. */
   readonly sharedRunId: string | undefined;
 }
@@ -36,13 +34,15 @@ interface RunnerWorker {
 /** Equal options give the same string, whatever the order of their keys is. */
 const INSPECT_OPTIONS = { sorted: true, depth: null, maxArrayLength: null, maxStringLength: null };
 const SHARED_FIX = "set the option 'shared' if your tests need no reset";
+const PYTHON_FIX = `${SHARED_FIX}, or else run pytest with -n 0`;
 const JAVA_FIX = 'run one test at a time in one JVM (-DforkCount=1, or maxParallelForks = 1)';
 /** What a user must do so that each runner needs only one broker. */
 const ONE_BROKER_FIXES = new Map([
   ['jest', `${SHARED_FIX}, or else run Jest with --runInBand`],
   ['vitest', `${SHARED_FIX}, or else run Vitest with --no-file-parallelism`],
   ['node:test', `${SHARED_FIX}, or else run Node.js with --test-concurrency=1`],
-  ['pytest', `${SHARED_FIX}, or else run pytest with -n 0`],
+  ['pytest', PYTHON_FIX],
+  ['unittest', PYTHON_FIX],
   ['junit', JAVA_FIX],
   ['spring', JAVA_FIX],
 ]);
@@ -55,10 +55,8 @@ export async function chooseBroker(worker: RunnerWorker): Promise<ChildBroker> {
 
   const exec = readExecContext();
   // The broker of `ottla exec` is already running, so it cannot take options from the suite.
-  if (exec !== undefined && Object.keys(suiteOptions).length === 0) {
-    const broker = await claimExecBroker(exec, worker);
-    if (broker !== undefined) return broker;
-  }
+  const isOnlyShared = worker.sharedRunId !== undefined && Object.keys(suiteOptions).length === 0;
+  if (exec !== undefined && isOnlyShared) return connectToExecBroker(exec);
 
   const workerOptions = mergeOptions(worker.defaults, suiteOptions);
   const options = exec ? inheritOptions(workerOptions, exec.options) : workerOptions;
@@ -83,29 +81,10 @@ async function startOwnBroker(
   return broker;
 }
 
-/**
- * Marks the broker of `ottla exec` as used. Unless workers share it, this also locks it, and resets
- * it after an earlier worker. Returns undefined if this worker needs its own.
- */
-async function claimExecBroker(
-  exec: ExecContext,
-  worker: RunnerWorker,
-): Promise<ChildBroker | undefined> {
-  const { controlUrl, controlToken, waitTimeout, usedFile } = exec;
-  const isShared = worker.sharedRunId !== undefined;
-  if (!isShared) {
-    // Workers reset their broker, so only one at a time can use this one.
-    if (worker.hasSeveralWorkers) return undefined;
-    const hasLock = await lockUntilExit(usedFile);
-    if (!hasLock) return undefined;
-  }
-
+async function connectToExecBroker(exec: ExecContext): Promise<ChildBroker> {
+  const { controlUrl, controlToken, waitTimeout } = exec;
   const broker = await connectBroker(controlUrl, { token: controlToken, waitTimeout });
-  // The first worker keeps what a script has prepared before the tests.
-  if (!isShared && existsSync(usedFile)) {
-    await broker.reset({ deleteTopics: true, deleteSubjects: 'own' });
-  }
-  writeFileSync(usedFile, '');
+  writeFileSync(exec.usedFile, '');
   return toRemoteBroker({
     ready: true,
     ...buildInfo(broker),

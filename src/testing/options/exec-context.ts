@@ -1,7 +1,7 @@
 /**
  * In `ottla exec -- npm test`, both the command and a test runner's preset want to start a broker.
- * The command describes its broker in an environment variable, so that the preset can use that one
- * or start its own with the same options.
+ * The command describes its broker in an environment variable, so that the preset can start its own
+ * with the same options. Only a suite whose one option is `shared` uses the command's broker.
  */
 import { environmentVariable } from '../../platform/process/host-process';
 import type { BrokerOptions } from './types';

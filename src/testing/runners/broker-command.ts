@@ -28,8 +28,6 @@ export interface TestRun {
   readonly runner: 'jest' | 'vitest' | 'node:test';
   /** All workers of a run have the same id, by which they find a shared broker. */
   readonly id: string;
-  /** False if there is one worker, or if the runner does not say. */
-  readonly hasSeveralWorkers: boolean;
 }
 
 /** A started `ottla start --test`. */
@@ -127,7 +125,6 @@ function parseStatus(line: string): ReadyLine | FailureLine {
 
 function buildFlags(options: RunnerOptions, run: TestRun): string[] {
   const args = [`--runner=${run.runner}`];
-  if (run.hasSeveralWorkers) args.push('--several-workers');
   if (options.shared) args.push(`--shared=${run.id}`);
   return args;
 }

@@ -32,7 +32,7 @@ export async function useBroker(options: RunnerOptions = {}): Promise<RemoteBrok
 async function startBrokerForFile(options: RunnerOptions): Promise<RemoteBroker> {
   // `node --test` runs each file in a child process, so the parent identifies the run.
   const runnerPid = process.env.NODE_TEST_CONTEXT ? process.ppid : process.pid;
-  const run: TestRun = { runner: 'node:test', id: String(runnerPid), hasSeveralWorkers: false };
+  const run: TestRun = { runner: 'node:test', id: String(runnerPid) };
   const { readyLine } = await startCommand(options, run);
   return installBroker(await connectToCommand(readyLine));
 }

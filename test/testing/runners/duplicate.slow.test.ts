@@ -50,7 +50,7 @@ test.each([
   ['has the flag too', ['--duplicate', 'orders'], 'SIGTERM'],
 ])("it counts a package's broker that %s", async (_, flags, signal) => {
   const script = `
-    const args = ${JSON.stringify([COMMAND, 'start', '--test', '--runner=go', '--several-workers', ...flags])};
+    const args = ${JSON.stringify([COMMAND, 'start', '--test', '--runner=go', ...flags])};
     const child = require('node:child_process').spawn(process.execPath, args);
     child.stdout.once('data', async (line) => {
       const { controlUrl, controlToken: token } = JSON.parse(line);

@@ -63,7 +63,10 @@ test('the broker that outlives a test file does not keep its sandbox in memory',
   expect(await runJest(configure({}), ['--runInBand', '--detectLeaks'])).toMatchObject(PASSED);
 });
 
-test('a consumer that a test has left running is named, and does not keep Jest alive', async () => {
+test.each([
+  ['alone', []],
+  ['under exec', [NODE, COMMAND, 'exec', '--']],
+])('a consumer that a test has left running does not keep Jest alive: %s', async (_, prefix) => {
   place.write(
     'a.test.js',
     `const { Kafka } = require('kafkajs');
@@ -74,21 +77,43 @@ test('a consumer that a test has left running is named, and does not keep Jest a
       await consumer.run({ eachMessage: async () => {} });
     });`,
   );
-  const { stderr } = await runJest(configure({}), ['--runInBand', 'a.test.js']);
+  const { stderr } = await runJest(configure({}), ['--runInBand', 'a.test.js'], prefix);
   expect(stderr).toMatch(/still connected.*forgotten/);
 });
 
-test('exec names a client with a fixed address that has missed the broker of the tests', async () => {
-  const port = await freePort();
-  place.write(
-    'a.test.js',
-    `const { Kafka } = require('kafkajs');
-    const admin = new Kafka({ brokers: ['localhost:${port}'], clientId: 'billing' }).admin();
-    test('connects', () => admin.connect().then(admin.disconnect));`,
-  );
-  const exec = [NODE, COMMAND, 'exec', `--port=${port}`, '--'];
-  const { stderr } = await runJest(configure({ seed: 1 }), ['--runInBand'], exec);
-  expect(stderr).toContain(`the client "billing" used the broker of exec at localhost:${port}`);
+describe('a client with a fixed address under exec', () => {
+  const WARNING = 'the client "billing" used the broker of exec';
+  let port: number;
+  beforeEach(async () => {
+    port = await freePort();
+    place.write(
+      'a.test.js',
+      `const { Kafka } = require('kafkajs');
+      const admin = new Kafka({ brokers: ['localhost:${port}'], clientId: 'billing' }).admin();
+      test('sees the client', async () => {
+        await admin.connect().then(admin.disconnect);
+        const broker = await require('ottla').connectBroker();
+        expect(await broker.requests()).not.toEqual([]);
+      });`,
+    );
+  });
+  const runUnderExec = (config: object, execPort: number) =>
+    runJest(config, ['a.test.js'], [NODE, COMMAND, 'exec', `--port=${execPort}`, '--']);
+
+  test('is named if it has missed the broker of the tests', async () => {
+    const { exitCode, stderr } = await runUnderExec(configure({}), port);
+    expect(stderr).toContain(`${WARNING} at localhost:${port}`);
+    expect(stderr).toMatch(/'shared'.*connectBroker\(\).*'port'.*the option logFile/s);
+    expect(exitCode).toBe(1);
+  });
+
+  test.each([
+    ['shared', () => runUnderExec(configure({ shared: true }), port)],
+    ['connectBroker()', () => runUnderExec({ transform: {} }, port)],
+    ['port', () => runUnderExec(configure({ port }), 0)],
+  ])('reaches the broker of the tests with the advice about %s', async (_, run) => {
+    expect(await run()).toMatchObject({ ...PASSED, stderr: expect.not.stringContaining(WARNING) });
+  });
 });
 
 test('a password from a variable that is not set does not switch the login off', async () => {

@@ -36,8 +36,8 @@ class UnderExecCheck {
     @EmbeddedOttla
     class WithoutOptions extends Base {
         @Test
-        void itUsesTheBrokerOfExec() {
-            assertThat(kafka.bootstrapServers()).isEqualTo(OF_EXEC);
+        void itStartsItsOwnBroker() {
+            assertThat(kafka.bootstrapServers()).isNotEqualTo(OF_EXEC);
         }
     }
 

@@ -15,7 +15,7 @@ from ._process import Process
 __tracebackhide__ = True
 
 
-def check_options(options: Mapping[str, Any], workers: int) -> None:
+def check_options(options: Mapping[str, Any]) -> None:
     """Raises ArgumentError for what only the runner can know to be wrong."""
     shared = options.get("shared")
     if not isinstance(shared, (bool, type(None))):
@@ -27,17 +27,6 @@ def check_options(options: Mapping[str, Any], workers: int) -> None:
             "Remove ottla's option shared or reset_before_each: "
             "a reset would delete the data of tests that run in other workers."
         )
-    if workers == 1 or shared:
-        return
-    for name in ("port", "registry_port", "http_port", "data_dir", "client_files"):
-        value = options.get(name)
-        is_fixed = any(value) if isinstance(value, (list, tuple)) else bool(value)
-        if is_fixed:
-            raise ArgumentError(
-                f"Each of the {workers} workers has its own broker, so they cannot all use "
-                f"{name} {value}. Set ottla's option shared (ottla_shared = true) if your tests "
-                "need no reset, or else run pytest with -n 0."
-            )
 
 
 def _check_reset_option(value: Any) -> None:
@@ -56,8 +45,7 @@ class RunnerBroker:
     """The broker of a test runner. The command decides whether it is that of `ottla exec`."""
 
     def __init__(self, runner: str, options: Mapping[str, Any]) -> None:
-        workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
-        check_options(options, workers)
+        check_options(options)
         self.options = options
         self.is_shared = bool(options.get("shared"))
         reset = options.get("reset_before_each")
@@ -68,10 +56,9 @@ class RunnerBroker:
             self._reset_before = reset
             self._reset_after = reset
         flags = [f"--runner={runner}"]
-        if workers > 1 and self.is_shared:
-            flags.append(f"--shared={os.environ['PYTEST_XDIST_TESTRUNUID']}")
-        elif workers > 1:
-            flags.append("--several-workers")
+        if self.is_shared:
+            run_id = os.environ.get("PYTEST_XDIST_TESTRUNUID") or os.urandom(16).hex()
+            flags.append(f"--shared={run_id}")
         broker_options = {name: options[name] for name in options if name not in RUNNER_OPTIONS}
         self._process = Process(encode_options(broker_options), flags)
         self.broker = Broker._from_process(self._process)

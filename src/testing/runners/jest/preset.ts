@@ -1,12 +1,9 @@
 /** The settings that `preset: 'ottla/jest'` adds to the configuration of Jest. */
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { threadId } from 'node:worker_threads';
-import type { JestRun } from './state';
 
 // Jest loads this file in its main process, whose environment the workers inherit.
-const run: JestRun = { id: randomUUID(), pid: process.pid, threadId };
-process.env.OTTLA_JEST_RUN = JSON.stringify(run);
+process.env.OTTLA_JEST_RUN = randomUUID();
 
 module.exports = {
   setupFiles: [join(__dirname, 'setup-file.js')],

@@ -10,16 +10,6 @@ export const JEST_DEFAULT_TIMEOUT_MS = 5000;
 /** The global in which `jest.setTimeout` stores its argument. */
 const TIMEOUT_OVERRIDE = Symbol.for('TEST_TIMEOUT_SYMBOL');
 
-/** The JSON in `OTTLA_JEST_RUN`, with which Jest's main process describes the run to workers. */
-export interface JestRun {
-  /** Identifies the run, so that its workers find the same shared broker. */
-  readonly id: string;
-  /** The id of Jest's main process. */
-  readonly pid: number;
-  /** The id of Jest's main thread. With `workerThreads`, the workers have the same `pid`. */
-  readonly threadId: number;
-}
-
 /** The part of the private state of jest-circus, Jest's default runner, that the preset reads. */
 interface JestState {
   readonly currentlyRunningTest?: { readonly errors: readonly unknown[] } | null;

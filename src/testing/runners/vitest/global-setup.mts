@@ -6,8 +6,7 @@ import { provideBroker, stopBrokers } from '../worker-brokers.js';
 
 /** Vitest calls this in its main process before any test, and the returned function at the end. */
 export default async function setUpProject(project: TestProject): Promise<() => Promise<void>> {
-  const hasSeveralWorkers = Number(project.vitest.config.maxWorkers) > 1;
-  const run: TestRun = { runner: 'vitest', id: randomUUID(), hasSeveralWorkers };
+  const run: TestRun = { runner: 'vitest', id: randomUUID() };
   project.provide('ottlaRun', run);
 
   const { ottlaOptions } = project.getProvidedContext();

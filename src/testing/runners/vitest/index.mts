@@ -50,6 +50,6 @@ async function startWithoutPlugin(): Promise<RemoteBroker> {
     );
   }
 
-  const run: TestRun = { runner: 'vitest', id: String(process.pid), hasSeveralWorkers: false };
+  const run: TestRun = { runner: 'vitest', id: String(process.pid) };
   return installBroker(await provideBroker({}, run));
 }

@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -40,14 +39,11 @@ final class BrokerProcess {
     private final CompletableFuture<Void> endOfOutput = new CompletableFuture<>();
     private volatile boolean isStopped;
 
-    private BrokerProcess(List<String> flags, Map<String, Object> options, Map<String, Object> defaults)
-            throws IOException {
+    private BrokerProcess(List<String> flags, Map<String, Object> options) throws IOException {
         var arguments = new ArrayList<>(command());
         arguments.addAll(flags);
-        var allDefaults = new HashMap<>(defaults);
-        if (Log.LOGGER.isLoggable(DEBUG)) allDefaults.put("logLevel", "debug");
-        var variables =
-                Map.of("OTTLA_OPTIONS", toAsciiJson(options), "OTTLA_DEFAULT_OPTIONS", toAsciiJson(allDefaults));
+        Map<String, Object> defaults = Log.LOGGER.isLoggable(DEBUG) ? Map.of("logLevel", "debug") : Map.of();
+        var variables = Map.of("OTTLA_OPTIONS", toAsciiJson(options), "OTTLA_DEFAULT_OPTIONS", toAsciiJson(defaults));
         process = NodeJs.launch(arguments, variables);
         var reader = new Thread(this::readOutput, "ottla-" + process.pid());
         reader.setDaemon(true);
@@ -64,9 +60,9 @@ final class BrokerProcess {
         return json.toString();
     }
 
-    static Ottla start(List<String> flags, Map<String, Object> options, Map<String, Object> defaults) {
+    static Ottla start(List<String> flags, Map<String, Object> options) {
         try {
-            var broker = new BrokerProcess(flags, options, defaults);
+            var broker = new BrokerProcess(flags, options);
             // This prepares Gson while Node.js starts.
             Json.RESULTS.getAdapter(Results.Info.class);
             String line = broker.readyLine.completeOnTimeout(null, 120, SECONDS).join();

@@ -214,15 +214,15 @@ public final class OttlaBuilder {
      * @throws IllegalStateException with the broker's own message, or if there is no Node.js
      */
     public Ottla start() {
-        return BrokerProcess.start(List.of(), options, Map.of());
+        return BrokerProcess.start(List.of(), options);
     }
 
     /**
      * The same for your own integration with a test framework, such as {@code "quarkus"}. Under {@code ottla exec}, it
-     * takes the options or the broker of that command, as {@link OttlaTest} does.
+     * takes the options of that command, as {@link OttlaTest} does.
      */
     public Ottla startFor(String runner) {
-        return RunnerSupport.start(runner, options, Map.of());
+        return RunnerSupport.start(runner, options);
     }
 
     private OttlaBuilder set(String name, Object value) {

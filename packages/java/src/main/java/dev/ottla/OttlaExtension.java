@@ -124,7 +124,7 @@ final class OttlaExtension
         var idle = IDLE.computeIfAbsent(key, unused -> new ConcurrentLinkedQueue<>());
         Ottla found = idle.poll();
         boolean isReused = found != null && found.process().process.isAlive();
-        Ottla broker = isReused ? found : RunnerSupport.start("junit", key.options, Map.of());
+        Ottla broker = isReused ? found : RunnerSupport.start("junit", key.options);
         if (isReused) broker.resetForReuse();
         else atEnd(context.getRoot(), broker::close);
         atEnd(context, key.isExclusive() ? broker::close : () -> idle.add(broker));

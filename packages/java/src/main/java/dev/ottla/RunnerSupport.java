@@ -27,9 +27,9 @@ public final class RunnerSupport {
         return options;
     }
 
-    /** The command merges both maps with the options of {@code ottla exec}, or offers the broker of that command. */
-    public static Ottla start(String runner, Map<String, Object> options, Map<String, Object> defaults) {
-        return BrokerProcess.start(List.of("--runner=" + runner), options, defaults);
+    /** The command merges the options with those of {@code ottla exec}. */
+    public static Ottla start(String runner, Map<String, Object> options) {
+        return BrokerProcess.start(List.of("--runner=" + runner), options);
     }
 
     private static Object readAttribute(Annotation annotation, Method attribute) {

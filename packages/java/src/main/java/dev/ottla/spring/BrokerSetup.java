@@ -277,9 +277,9 @@ final class BrokerSetup {
             try (var out = Files.newOutputStream(file)) {
                 addDefaults().store(out, null);
             }
-            // Spring's defaults alone must not keep the tests from using the broker of `ottla exec`.
-            if (!properties.isEmpty()) options.put("file", file.toString());
-            return RunnerSupport.start("spring", options, Map.of("file", file.toString()));
+            var optionsWithFile = new HashMap<>(options);
+            optionsWithFile.putIfAbsent("file", file.toString());
+            return RunnerSupport.start("spring", optionsWithFile);
         } finally {
             Files.delete(file);
         }
