@@ -5,7 +5,6 @@ module.exports = {
       registry: true,
       topics: ['orders', 'invoices'],
       groups: ['billing'],
-      resetBeforeEach: true,
     },
   },
 };

@@ -1,2 +1,2 @@
-const ottla = { topics: ['orders', 'invoices'], groups: ['billing'], resetBeforeEach: true };
+const ottla = { topics: ['orders', 'invoices'], groups: ['billing'] };
 module.exports = { preset: 'ottla/jest', globals: { ottla } };

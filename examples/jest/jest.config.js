@@ -3,7 +3,6 @@ module.exports = {
   globals: {
     ottla: {
       topics: [{ topic: 'orders', partitions: 2 }, 'retries', 'dead-letters', 'invoices', 'ledger'],
-      resetBeforeEach: true,
     },
   },
 };

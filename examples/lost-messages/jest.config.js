@@ -1,4 +1,4 @@
 module.exports = {
   preset: 'ottla/jest',
-  globals: { ottla: { topics: ['deposits'], resetBeforeEach: true } },
+  globals: { ottla: { topics: ['deposits'] } },
 };

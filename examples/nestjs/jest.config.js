@@ -3,6 +3,6 @@ module.exports = {
   transform: { '\\.ts$': 'ts-jest' },
   globals: {
     // NestJS appends `-server` to the group id.
-    ottla: { topics: ['orders:3', 'invoices'], groups: ['billing-server'], resetBeforeEach: true },
+    ottla: { topics: ['orders:3', 'invoices'], groups: ['billing-server'] },
   },
 };

@@ -2,7 +2,7 @@ import assert from 'node:assert';
 import { test } from 'node:test';
 import { useBroker } from 'ottla/node-test';
 
-const broker = await useBroker({ topics: ['orders'], resetBeforeEach: true });
+const broker = await useBroker({ topics: ['orders'] });
 const { placeOrder } = await import('../app.cjs'); // now process.env has the address
 
 test('an order reaches Kafka', async () => {

@@ -9,12 +9,13 @@ const ORDERS = [1, 2, 3].flatMap(ordersOf);
 beforeAll(() => billing.start());
 afterAll(() => billing.stop());
 
-afterEach(async () => {
-  // A service that only logs an error would pass all other assertions.
+// A service that only logs an error would pass all other assertions.
+async function expectNoDenials() {
   const requests = await broker.requests();
-  await broker.reset();
   expect(requests.filter(({ error }) => error?.endsWith('AUTHORIZATION_FAILED'))).toEqual([]);
-});
+}
+beforeAll(expectNoDenials);
+afterEach(expectNoDenials);
 
 test("each user's invoices are in order", async () => {
   await broker.produce('orders', ORDERS);

@@ -5,7 +5,6 @@ export default defineConfig({
   plugins: [
     ottla({
       topics: [{ topic: 'orders', partitions: 2 }, 'retries', 'dead-letters', 'invoices', 'ledger'],
-      resetBeforeEach: true,
     }),
   ],
 });

@@ -60,6 +60,19 @@ export async function choosePort(): Promise<number> {
   }
 }
 
+export const RESET: OptionCase = {
+  option: 'resetBeforeEach',
+  value: ({ keepsDataByDefault = false }: EntryPoint) => keepsDataByDefault,
+  async prepare(broker) {
+    await broker.createTopics(['earlier']);
+    await broker.produce('earlier', [{ value: 'of the first test' }]);
+  },
+  async probe({ broker, value }) {
+    await broker.createTopics([{ topic: 'earlier', ifNotExists: true }]);
+    equal((await broker.messages('earlier')).length, value ? 0 : 1);
+  },
+};
+
 const GENERAL: readonly OptionCase[] = [
   {
     option: 'topics',
@@ -263,18 +276,7 @@ const CLUSTER: readonly OptionCase[] = [
       deepEqual(await observe.drawFaults(broker), await expectedFaults);
     },
   },
-  {
-    option: 'resetBeforeEach',
-    value: ({ resetsByDefault }: EntryPoint) => !resetsByDefault,
-    async prepare(broker) {
-      await broker.createTopics(['earlier']);
-      await broker.produce('earlier', [{ value: 'of the first test' }]);
-    },
-    async probe({ broker, value }) {
-      await broker.createTopics([{ topic: 'earlier', ifNotExists: true }]);
-      equal((await broker.messages('earlier')).length, value ? 0 : 1);
-    },
-  },
+  RESET,
   {
     option: 'process',
     value: true,

@@ -2,7 +2,7 @@
 import { deepEqual, doesNotMatch, equal, match, ok, rejects } from 'node:assert/strict';
 import { errorMessage } from '../../../src/base/system-error';
 import type { Case } from '../../distribution/packages/support';
-import { BATCHES, choosePort, type OptionCase } from './cases';
+import { BATCHES, choosePort, type OptionCase, RESET } from './cases';
 import { type EntryPoint, hasOption, type Options } from './entry-point';
 import { OTTLA } from './node';
 import * as observe from './observe';
@@ -101,6 +101,23 @@ export function testProbe(entryPoint: EntryPoint, omitted: OptionCase): Case {
         },
       );
     },
+  };
+}
+
+export function testResetWithDataDir(entryPoint: EntryPoint, resetBeforeEach?: true): Case {
+  const mode = { entryPoint, workers: 1 };
+  const options = { dataDir: 'broker-data', ...(resetBeforeEach && { resetBeforeEach }) };
+  const outcome = resetBeforeEach ? 'resets on request' : 'does not reset by default';
+  return {
+    name: `${describeMode(mode)}: with dataDir, ${outcome}`,
+    run: () =>
+      expectSuccess(
+        { ...mode, options },
+        {
+          prepare: (report) => prepareBroker([RESET], report),
+          probe: (reports) => runProbes([RESET], options, reports),
+        },
+      ),
   };
 }
 

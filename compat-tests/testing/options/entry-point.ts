@@ -27,7 +27,8 @@ export interface EntryPoint {
   readonly baseOptions?: Options;
   /** What a runner must advise if its workers collide. */
   readonly oneWorkerFlag?: string;
-  readonly resetsByDefault?: boolean;
+  /** Whether this runner resets only on request. */
+  readonly keepsDataByDefault?: boolean;
   /** Writes the files that depend on the options, and returns the command that runs the tests. */
   setUp(project: Project): Promise<string[]>;
   /** The error for an option that it does not have. */

@@ -94,7 +94,6 @@ const junit: EntryPoint = {
   kind: 'runner',
   lacks: ['shared'],
   oneWorkerFlag: '-DforkCount=1',
-  resetsByDefault: true,
   setUp: (project) => setUpLauncher(project, OTTLA_TEST),
   describeRefusal,
 };
@@ -102,7 +101,7 @@ const junit: EntryPoint = {
 const spring: EntryPoint = {
   ...junit,
   name: '@EmbeddedOttla',
-  resetsByDefault: false,
+  keepsDataByDefault: true,
   setUp: (project) => setUpLauncher(project, EMBEDDED_OTTLA),
 };
 

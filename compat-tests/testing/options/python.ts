@@ -41,7 +41,6 @@ function describeRefusal(option: string): RegExp {
 const RUNNER = {
   kind: 'runner',
   oneWorkerFlag: '-n 0',
-  resetsByDefault: true,
   describeRefusal,
 } as const;
 

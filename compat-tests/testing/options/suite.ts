@@ -84,11 +84,17 @@ function listProbeTests(entryPoint: EntryPoint): Case[] {
     .map((optionCase) => checks.testProbe(entryPoint, optionCase));
 }
 
+function listResetTests(entryPoint: EntryPoint): Case[] {
+  if (entryPoint.kind !== 'runner') return [];
+  return [checks.testResetWithDataDir(entryPoint), checks.testResetWithDataDir(entryPoint, true)];
+}
+
 const listTests = (entryPoint: EntryPoint): Case[] => [
   ...listEffectTests(entryPoint),
   ...listRefusalTests(entryPoint),
   ...listCollisionTests(entryPoint),
   ...listExecTests(entryPoint),
+  ...listResetTests(entryPoint),
   ...listProbeTests(entryPoint),
 ];
 

@@ -332,7 +332,7 @@ export const OPTIONS: readonly OptionDefinition[] = [
   {
     name: 'resetBeforeEach',
     type: 'reset',
-    default: 'true in Python and JUnit, and false elsewhere',
+    default: 'true, but false with `shared`, `dataDir` or `@EmbeddedOttla`',
     description:
       'Resets the broker before each test. Node.js and Python also take the options of `reset()`.',
     entryPoints: ['runner'],

@@ -14,7 +14,7 @@ let hasCheckHooks = false;
  * time use one broker. Rejects if an option is invalid (docs/reference/options.md).
  *
  * @example
- * const broker = await useBroker({ topics: ['orders'], resetBeforeEach: true });
+ * const broker = await useBroker({ topics: ['orders'] });
  *
  * test('an order reaches Kafka', async () => {
  *   await placeOrder('tea');

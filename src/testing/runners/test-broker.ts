@@ -2,7 +2,7 @@
  * Keeps the broker of the current test file, and prepares it for each test. The integrations of
  * Jest, Vitest and node:test all use it.
  */
-import { connectBroker, type RemoteBroker, type RunnerOptions } from '../../index';
+import { connectBroker, type RemoteBroker, type ResetOptions, type RunnerOptions } from '../../index';
 import type { ReadyLine } from '../control/api';
 import { PLUMBING } from '../plumbing';
 import { requireAwait, requireRedelivery } from './test-checks';
@@ -74,15 +74,25 @@ function formatCall(helperName: string, [topicOrGroup]: readonly unknown[]): str
   return typeof topicOrGroup === 'string' ? `${helperName}('${topicOrGroup}')` : `${helperName}()`;
 }
 
+/**
+ * Returns the options of the reset before each test, or undefined if there is none. By default,
+ * nothing resets a broker that other workers use, or whose data should outlast it.
+ */
+export function chooseReset(options: RunnerOptions): ResetOptions | undefined {
+  const { shared, dataDir, resetBeforeEach = !shared && dataDir === undefined } = options;
+  if (resetBeforeEach === false) return undefined;
+  return resetBeforeEach === true ? {} : resetBeforeEach;
+}
+
 /** Resets the broker if the options ask for it, and tells it that a new test begins. */
 export async function prepareTest(
   broker: RemoteBroker,
   options: RunnerOptions = {},
 ): Promise<void> {
-  const { resetBeforeEach, shared } = options;
-  if (resetBeforeEach) await broker.reset(resetBeforeEach === true ? {} : resetBeforeEach);
+  const resetOptions = chooseReset(options);
+  if (resetOptions !== undefined) await broker.reset(resetOptions);
   // A shared broker may be in the middle of another worker's test.
-  if (!shared) await broker[PLUMBING].startTest();
+  if (!options.shared) await broker[PLUMBING].startTest();
 }
 
 /** Returns the timeout of tests or hooks in milliseconds, for users who have set none. */

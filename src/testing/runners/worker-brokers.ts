@@ -11,13 +11,14 @@ const realRequire = realProcess.getBuiltinModule('node:module').createRequire(__
 const commands: typeof import('./broker-command') = realRequire('./broker-command');
 
 /**
- * Starts a broker for the next test file, or reuses that of the previous file. Unless the broker is
- * shared with other workers, a reset first removes what that file has left.
+ * Starts a broker for the next test file, or reuses that of the previous file. A reset first
+ * removes what that file has left, unless the broker is shared or keeps its data in a `dataDir`.
  */
 export async function provideBroker(options: RunnerOptions, run: TestRun): Promise<RemoteBroker> {
   const { readyLine, isReused } = await commands.ensureCommand(options, run);
   const broker = await connectToCommand(readyLine);
-  if (isReused && !options.shared) {
+  const keepsData = options.shared || (options.dataDir !== undefined && !options.resetBeforeEach);
+  if (isReused && !keepsData) {
     await broker.reset({ deleteTopics: true, deleteSubjects: 'own' });
   }
   return broker;

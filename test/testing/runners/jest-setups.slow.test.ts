@@ -59,6 +59,16 @@ test("with the user's global setup and teardown, files reuse a clean broker and 
   expect(reports).toMatchObject([expected, expected]);
 });
 
+test.each([
+  [{ dataDir: 'data' }, [0, 1]],
+  [{ dataDir: 'data', resetBeforeEach: true }, [0, 0]],
+  [{ resetBeforeEach: false }, [0, 0]],
+])('with %j, the files of a worker write at the offsets %j', async (options, offsets) => {
+  expect(await runJest(configure(options), ['--runInBand'])).toMatchObject(PASSED);
+  const reports = readReports();
+  expect(reports.map(({ offset }) => offset).sort()).toEqual(offsets);
+});
+
 test('the broker that outlives a test file does not keep its sandbox in memory', async () => {
   expect(await runJest(configure({}), ['--runInBand', '--detectLeaks'])).toMatchObject(PASSED);
 });

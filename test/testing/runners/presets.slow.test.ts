@@ -4,7 +4,6 @@ import { configureVitest, JEST, NODE, newProject, runIn, VITEST } from './projec
 
 const OPTIONS = {
   topics: ['orders'],
-  resetBeforeEach: true,
   resetQuietPeriod: 10,
   waitTimeout: 20_000,
 };

@@ -4,7 +4,6 @@ module.exports = {
   globals: {
     ottla: {
       topics: ['orders:3', 'payments', 'invoices', 'audit', 'emails', 'receipts', 'dead-letters'],
-      resetBeforeEach: true,
     },
   },
 };

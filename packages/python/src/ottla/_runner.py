@@ -49,7 +49,9 @@ class RunnerBroker:
         self.options = options
         self.is_shared = bool(options.get("shared"))
         reset = options.get("reset_before_each")
-        self._resets = not self.is_shared and reset is not False
+        if reset is None:
+            reset = not self.is_shared and options.get("data_dir") is None
+        self._resets = reset is not False
         self._reset_before: Mapping[str, Any] = {}
         self._reset_after: Mapping[str, Any] = {"delete_topics": "new"}
         if isinstance(reset, Mapping):

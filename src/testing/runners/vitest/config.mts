@@ -28,7 +28,7 @@ interface UserConfig {
  *
  * @example
  * export default defineConfig({
- *   plugins: [ottla({ topics: ['orders'], resetBeforeEach: true })],
+ *   plugins: [ottla({ topics: ['orders'] })],
  * });
  */
 export function ottla(options: RunnerOptions = {}): {

@@ -1,9 +1,8 @@
 /** The module `ottla/vitest`, from which test files import a `test` that provides the broker. */
-import { test as baseTest, inject, type TestAPI } from 'vitest';
+import { test as baseTest, type TestAPI } from 'vitest';
 import type { RemoteBroker, RunnerOptions } from '../../../index.js';
 import type { TestRun } from '../broker-command.js';
-import { getCurrentBroker, installBroker } from '../test-broker.js';
-import { provideBroker } from '../worker-brokers.js';
+import { getCurrentBroker } from '../test-broker.js';
 
 // Loading this file adds the matchers, also without the plugin.
 export { addMatchers, type BrokerMatchers, type MatcherOptions } from './matchers.mjs';
@@ -26,7 +25,7 @@ interface Fixtures {
 
 /**
  * Vitest's `test` with the fixture `broker`. It is the broker of the plugin in
- * `ottla/vitest/config`. Without the plugin, the first test starts one with default options.
+ * `ottla/vitest/config`. Without the plugin, a test that uses the fixture fails.
  *
  * @example
  * test('an order reaches Kafka', async ({ broker }) => {
@@ -37,19 +36,13 @@ interface Fixtures {
 export const test: TestAPI<Fixtures> = baseTest.extend<Fixtures>({
   // biome-ignore lint/correctness/noEmptyPattern: Vitest finds a fixture's dependencies here.
   broker: async ({}, use) => {
-    const broker = getCurrentBroker() ?? (await startWithoutPlugin());
+    const broker = getCurrentBroker();
+    if (broker === undefined) {
+      throw new Error(
+        "This project lacks ottla's plugin. Add ottla() from 'ottla/vitest/config' to its " +
+          'plugins. If the root configuration has it, set extends: true.',
+      );
+    }
     await use(broker);
   },
 });
-
-async function startWithoutPlugin(): Promise<RemoteBroker> {
-  // A project sees what the root configuration provides, but does not run its setup files.
-  if (inject('ottlaOptions') !== undefined) {
-    throw new Error(
-      "This project lacks ottla's plugin. Add it to the project, or set extends: true.",
-    );
-  }
-
-  const run: TestRun = { runner: 'vitest', id: String(process.pid) };
-  return installBroker(await provideBroker({}, run));
-}

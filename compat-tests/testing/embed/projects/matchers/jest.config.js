@@ -1,6 +1,6 @@
 module.exports = {
   ...(process.env.PRESET === 'with'
-    ? { preset: 'ottla/jest' }
+    ? { preset: 'ottla/jest', globals: { ottla: { resetBeforeEach: false } } }
     : { setupFilesAfterEnv: ['ottla/jest/matchers'] }),
   testMatch: ['**/*.test.js'],
   testTimeout: 60_000,

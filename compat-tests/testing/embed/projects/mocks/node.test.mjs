@@ -4,5 +4,5 @@ import shared from './checks.cjs';
 
 // Here the mock is active even before the broker starts.
 shared.forbidHttp(await import(process.env.MOCK));
-const broker = await useBroker({ topics: ['orders'], resetBeforeEach: true });
+const broker = await useBroker({ topics: ['orders'] });
 for (const [name, check] of shared.checks) test(name, () => check(broker));

@@ -1,6 +1,6 @@
 import { ottla } from 'ottla/vitest/config';
 
 export default {
-  plugins: [ottla({ topics: ['orders'], resetBeforeEach: true })],
+  plugins: [ottla({ topics: ['orders'] })],
   test: { include: ['vitest.test.mjs'], testTimeout: 120_000 },
 };

@@ -2,7 +2,7 @@ import assert from 'node:assert';
 import { test } from 'node:test';
 import { useBroker } from 'ottla/node-test';
 
-const broker = await useBroker({ topics: ['orders'], resetBeforeEach: true });
+const broker = await useBroker({ topics: ['orders'] });
 
 for (const name of ['the first test', 'the next test']) {
   test(`${name} starts with an empty topic`, async (t) => {

@@ -57,7 +57,7 @@ final class OttlaExtension
 
     @Override
     public void beforeAll(ExtensionContext context) throws Exception {
-        if (!options(context).resetBeforeEach()) lease(context);
+        if (!resetsBeforeEach(context)) lease(context);
         fill(context, context.getRequiredTestClass(), null);
         fillInstances(context);
     }
@@ -69,7 +69,7 @@ final class OttlaExtension
         var lease = lease(context);
         lease.lock.acquire();
         atEnd(context, lease.lock::release);
-        TestLifecycle.beforeTest(lease.broker, mayHaveData && options(context).resetBeforeEach());
+        TestLifecycle.beforeTest(lease.broker, mayHaveData && resetsBeforeEach(context));
         fillInstances(context);
     }
 
@@ -103,6 +103,13 @@ final class OttlaExtension
     private static OttlaTest options(ExtensionContext context) {
         return findAnnotation(context.getElement(), OttlaTest.class)
                 .orElseGet(() -> options(context.getParent().orElseThrow()));
+    }
+
+    private static boolean resetsBeforeEach(ExtensionContext context) {
+        var options = options(context);
+        boolean[] values = options.resetBeforeEach();
+        if (values.length > 1) throw new ExtensionConfigurationException("resetBeforeEach takes one value.");
+        return values.length == 1 ? values[0] : options.dataDir().isEmpty();
     }
 
     private static Key key(ExtensionContext context) {

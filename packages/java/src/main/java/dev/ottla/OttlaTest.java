@@ -129,6 +129,9 @@ public @interface OttlaTest {
     /** The file to which the log is appended, as JSON lines. */
     String logFile() default "";
 
-    /** With false, the tests of the class share one broker and keep the messages in it. */
-    boolean resetBeforeEach() default true;
+    /**
+     * With false, the tests of the class share one broker and keep the messages in it. The default is true, or false
+     * with {@link #dataDir}. Write one value: the type is an array only so that it can be unset.
+     */
+    boolean[] resetBeforeEach() default {};
 }

@@ -46,6 +46,8 @@ class OptionsTest {
         var expected = readNames("runner");
         assertEquals(expected, listMethods(OttlaTest.class));
         for (String name : expected) {
+            // Only in @OttlaTest does the default depend on another attribute.
+            if (name.equals("resetBeforeEach")) continue;
             assertEquals(
                     OttlaTest.class.getMethod(name).getReturnType(),
                     EmbeddedOttla.class.getMethod(name).getReturnType());
