@@ -73,6 +73,11 @@ function declareField(option: OptionDefinition): string[] {
   return [...comment, field].map((line) => `  ${line}`);
 }
 
+/** Only the plugin for pytest reads this key, so the table of the broker's options lacks it. */
+const EARLY_ROW =
+  '| `ottla_early` | boolean | false | Starts the broker before pytest imports `conftest.py`, ' +
+  'for an application that reads the address when it is imported. | the ini file of pytest |';
+
 /** Returns the contents of docs/reference/options.md. The part before the table is handwritten. */
 export function generateOptionsPage(): string {
   const heading = '## All options';
@@ -80,11 +85,13 @@ export function generateOptionsPage(): string {
   const lines = [
     page.slice(0, page.indexOf(heading)) + heading,
     '',
-    'Generated from the code by `npm run docs`.',
+    'Most tests need only the first few. The table is generated from the code by `npm run docs`.',
     '',
     '| name | type | default | description | only for |',
     '|---|---|---|---|---|',
-    ...OPTIONS.map(formatRow),
+    ...OPTIONS.flatMap((option) =>
+      option.name === 'export' ? [formatRow(option), EARLY_ROW] : [formatRow(option)],
+    ),
   ];
   return `${lines.join('\n')}\n`;
 }

@@ -75,6 +75,18 @@ const guidesWithService: Case = {
     }),
 };
 
+const guideWithAsyncService: Case = {
+  name: "the guide's asyncio service finishes its work before each reset",
+  run: () =>
+    inProject(undefined, async (project) => {
+      addGuideTests('test_async_service.py', project.dir);
+      const [options] = findCodeBlocks('docs/guides/pytest.md', 'asyncio_mode');
+      writeFileSync(join(project.dir, 'pytest.ini'), options);
+      const pytest = ['-m', 'pytest', '-o', 'ottla_wait_timeout=60'];
+      match((await project.runOrThrow(await python(), pytest)).stdout, /3 passed/);
+    }),
+};
+
 const guidesWithSecurity: Case = {
   name: "the guides' recipes for Python pass with SASL and TLS",
   run: () =>
@@ -137,6 +149,7 @@ export const parts = [
         }),
     },
     guidesWithService,
+    guideWithAsyncService,
     guidesWithSecurity,
     ...PYTEST_VERSIONS.map((version) => long(documentedPyproject(version))),
     ownTests('the helpers for Python pass their tests and the scenarios', 'helpers', 'scenarios'),

@@ -68,7 +68,7 @@ export const PORT_RANGE: IntegerRange = { min: 0, max: 65_535 };
 export const NODE_ID_RANGE: IntegerRange = { min: 0, max: MAX_INT32 };
 const NODE_COUNT_RANGE: IntegerRange = { min: 1, max: 100 };
 
-/** All options, in the order in which the reference lists them. */
+/** All options, in the order of the reference, which opens with those that most tests need. */
 export const OPTIONS: readonly OptionDefinition[] = [
   {
     name: 'topics',
@@ -79,13 +79,43 @@ export const OPTIONS: readonly OptionDefinition[] = [
     entryPoints: EVERYWHERE,
   },
   {
-    name: 'groups',
-    type: 'list',
-    default: 'all running groups',
+    name: 'export',
+    type: 'lines',
+    default: 'none',
     description:
-      'The groups of your services, for which the helpers wait. An empty list turns the wait off.',
+      'More environment variables for the application: `NAME` for the brokers, or a template ' +
+      'like `NAME={host}:{port}`.',
+    entryPoints: COMMANDS,
+  },
+  {
+    name: 'registry',
+    type: 'boolean',
+    default: 'false',
+    description: 'Runs a schema registry on a free port, and sets `SCHEMA_REGISTRY_URL`.',
     entryPoints: EVERYWHERE,
-    setting: 'ottla.idle.groups',
+  },
+  {
+    name: 'resetBeforeEach',
+    type: 'reset',
+    default: 'true, but false with `shared`, `dataDir` or `@EmbeddedOttla`',
+    description:
+      'Resets the broker before each test. Node.js and Python also take the options of `reset()`.',
+    entryPoints: ['runner'],
+  },
+  {
+    name: 'ignoreGroups',
+    type: 'list',
+    default: 'none',
+    description: 'Groups for which the helpers do not wait. `*` matches any characters.',
+    entryPoints: EVERYWHERE,
+    setting: 'ottla.idle.ignore.groups',
+  },
+  {
+    name: 'waitTimeout',
+    type: 'duration',
+    default: '`OTTLA_WAIT_TIMEOUT`, or 12000, or 20000 with `strict`',
+    description: 'The time after which a wait or an assertion fails.',
+    entryPoints: EVERYWHERE,
   },
   {
     name: 'settings',
@@ -94,6 +124,15 @@ export const OPTIONS: readonly OptionDefinition[] = [
     description: "Kafka's broker settings, such as `num.partitions`. An unknown name is an error.",
     entryPoints: EVERYWHERE,
     flagAlias: 'set',
+  },
+  {
+    name: 'groups',
+    type: 'list',
+    default: 'all running groups',
+    description:
+      'The groups of your services, for which the helpers wait. An empty list turns the wait off.',
+    entryPoints: EVERYWHERE,
+    setting: 'ottla.idle.groups',
   },
   {
     name: 'strict',
@@ -216,13 +255,6 @@ export const OPTIONS: readonly OptionDefinition[] = [
     entryPoints: COMMANDS,
   },
   {
-    name: 'registry',
-    type: 'boolean',
-    default: 'false',
-    description: 'Runs a schema registry on a free port, and sets `SCHEMA_REGISTRY_URL`.',
-    entryPoints: EVERYWHERE,
-  },
-  {
     name: 'registryPort',
     type: 'integer',
     default: 'none',
@@ -257,27 +289,12 @@ export const OPTIONS: readonly OptionDefinition[] = [
     setting: HTTP_PORT,
   },
   {
-    name: 'ignoreGroups',
-    type: 'list',
-    default: 'none',
-    description: 'Groups for which the helpers do not wait. `*` matches any characters.',
-    entryPoints: EVERYWHERE,
-    setting: 'ottla.idle.ignore.groups',
-  },
-  {
     name: 'ignoreTopics',
     type: 'list',
     default: 'none',
     description: 'Topics for which the helpers do not wait. `*` matches any characters.',
     entryPoints: EVERYWHERE,
     setting: 'ottla.idle.ignore.topics',
-  },
-  {
-    name: 'waitTimeout',
-    type: 'duration',
-    default: '`OTTLA_WAIT_TIMEOUT`, or 12000, or 20000 with `strict`',
-    description: 'The time after which a wait or an assertion fails.',
-    entryPoints: EVERYWHERE,
   },
   {
     name: 'resetQuietPeriod',
@@ -304,15 +321,6 @@ export const OPTIONS: readonly OptionDefinition[] = [
     entryPoints: EVERYWHERE,
   },
   {
-    name: 'export',
-    type: 'lines',
-    default: 'none',
-    description:
-      'More environment variables for the application: `NAME` for the brokers, or a template ' +
-      'like `NAME={host}:{port}`.',
-    entryPoints: COMMANDS,
-  },
-  {
     name: 'logLevel',
     type: 'string',
     default:
@@ -328,14 +336,6 @@ export const OPTIONS: readonly OptionDefinition[] = [
     default: 'standard error',
     description: 'The file to which the log is appended, as JSON lines.',
     entryPoints: EVERYWHERE,
-  },
-  {
-    name: 'resetBeforeEach',
-    type: 'reset',
-    default: 'true, but false with `shared`, `dataDir` or `@EmbeddedOttla`',
-    description:
-      'Resets the broker before each test. Node.js and Python also take the options of `reset()`.',
-    entryPoints: ['runner'],
   },
   {
     name: 'shared',
