@@ -11,15 +11,34 @@ export interface BrokerOptions {
    */
   readonly topics?: readonly (string | TopicOptions)[];
   /**
-   * The groups of your services, for which the helpers wait. An empty list turns the wait off.
-   * Default: all running groups.
+   * More environment variables for the application: `NAME` for the brokers, or a template like
+   * `NAME={host}:{port}`. Default: none.
    */
-  readonly groups?: readonly string[];
+  readonly export?: readonly string[];
+  /** Runs a schema registry on a free port, and sets `SCHEMA_REGISTRY_URL`. Default: false. */
+  readonly registry?: boolean;
+  /**
+   * Resets the broker before each test. Node.js and Python also take the options of `reset()`.
+   * Default: true, but false with `shared`, `dataDir` or `@EmbeddedOttla`.
+   */
+  readonly resetBeforeEach?: boolean | ResetOptions;
+  /** Groups for which the helpers do not wait. `*` matches any characters. Default: none. */
+  readonly ignoreGroups?: readonly string[];
+  /**
+   * The time after which a wait or an assertion fails. In milliseconds. Default:
+   * `OTTLA_WAIT_TIMEOUT`, or 12000, or 20000 with `strict`.
+   */
+  readonly waitTimeout?: number;
   /**
    * Kafka's broker settings, such as `num.partitions`. An unknown name is an error. Default:
    * none.
    */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
+  /**
+   * The groups of your services, for which the helpers wait. An empty list turns the wait off.
+   * Default: all running groups.
+   */
+  readonly groups?: readonly string[];
   /**
    * Turns off the differences that could let a test pass with ottla and fail with Kafka.
    * Default: false.
@@ -68,8 +87,6 @@ export interface BrokerOptions {
    * the `dataDir`, or a temporary one.
    */
   readonly clientFiles?: string;
-  /** Runs a schema registry on a free port, and sets `SCHEMA_REGISTRY_URL`. Default: false. */
-  readonly registry?: boolean;
   /** Runs a schema registry on this port. Default: none. */
   readonly registryPort?: number;
   /** An external schema registry, which the helpers and the console then use. Default: none. */
@@ -81,15 +98,8 @@ export interface BrokerOptions {
    * `console`.
    */
   readonly httpPort?: number;
-  /** Groups for which the helpers do not wait. `*` matches any characters. Default: none. */
-  readonly ignoreGroups?: readonly string[];
   /** Topics for which the helpers do not wait. `*` matches any characters. Default: none. */
   readonly ignoreTopics?: readonly string[];
-  /**
-   * The time after which a wait or an assertion fails. In milliseconds. Default:
-   * `OTTLA_WAIT_TIMEOUT`, or 12000, or 20000 with `strict`.
-   */
-  readonly waitTimeout?: number;
   /**
    * A reset stops waiting for the service after this time without a commit or a write. In
    * milliseconds. Default: 1000.
@@ -100,22 +110,12 @@ export interface BrokerOptions {
   /** Appends each record of these topics twice, also after a reset. Default: none. */
   readonly duplicate?: readonly string[];
   /**
-   * More environment variables for the application: `NAME` for the brokers, or a template like
-   * `NAME={host}:{port}`. Default: none.
-   */
-  readonly export?: readonly string[];
-  /**
    * The lowest level that is logged. Default: info with `logFile`; else silent in the library,
    * error with `process` and in the presets for Node.js, and warn elsewhere.
    */
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent';
   /** The file to which the log is appended, as JSON lines. Default: standard error. */
   readonly logFile?: string;
-  /**
-   * Resets the broker before each test. Node.js and Python also take the options of `reset()`.
-   * Default: true in Python and JUnit, and false elsewhere.
-   */
-  readonly resetBeforeEach?: boolean | ResetOptions;
   /**
    * All workers use one broker, which is never reset. Java does not have this option. Default:
    * false.
@@ -140,27 +140,27 @@ export interface BrokerOptions {
 
 /** The options of startBroker(). */
 export interface StartBrokerOptions extends Omit<BrokerOptions,
+  | 'export'
+  | 'resetBeforeEach'
   | 'nodes'
   | 'controllers'
   | 'file'
   | 'env'
   | 'usersFile'
   | 'clientFiles'
-  | 'export'
-  | 'resetBeforeEach'
   | 'shared'
 > {}
 
 /** The options of startCluster(). */
 export interface StartClusterOptions extends Omit<BrokerOptions,
+  | 'export'
+  | 'resetBeforeEach'
   | 'host'
   | 'advertisedHost'
   | 'file'
   | 'env'
   | 'usersFile'
   | 'clientFiles'
-  | 'export'
-  | 'resetBeforeEach'
   | 'shared'
   | 'process'
 > {}
