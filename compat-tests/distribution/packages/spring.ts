@@ -116,7 +116,7 @@ const underExec: Case = {
       const flags = ['--nodes=2', '--set=num.partitions=3', '--users=billing', '--tls'];
       const maven = ['mvn', ...BATCH, '-Dtest=BillingTest,UnderExecCheck*', 'test'];
       const args = [join(ROOT, 'dist/ottla.js'), 'exec', ...flags, '--', ...maven];
-      match((await runOrThrow(process.execPath, args, { env })).stdout, passed('7'));
+      match((await runOrThrow(process.execPath, args, { env })).stdout, passed('8'));
     }),
 };
 

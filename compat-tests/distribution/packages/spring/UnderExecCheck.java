@@ -16,6 +16,11 @@ import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 class UnderExecCheck {
     private static final String OF_EXEC = System.getenv("KAFKA_BOOTSTRAP_SERVERS");
 
+    @Test
+    void withoutAnAnnotationATestConnectsToTheBrokerOfExec() {
+        assertThat(Ottla.connect().bootstrapServers()).isEqualTo(OF_EXEC);
+    }
+
     @SpringJUnitConfig(Object.class)
     abstract static class Base {
         @Autowired Ottla kafka;
