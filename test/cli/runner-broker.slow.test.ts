@@ -1,8 +1,12 @@
 /** The brokers that `ottla start --test --runner` shares between the workers of a test runner. */
 import { randomUUID } from 'node:crypto';
+import { statSync } from 'node:fs';
 import { Server } from '../../compat-tests/support/process';
 import { connectBroker } from '../../src';
 import { COMMAND, ENV, Sandbox } from './command';
+
+/** A command for `ottla exec` that prints its variables and keeps running. */
+const REPORTER = 'console.log(JSON.stringify(process.env)); setInterval(() => {}, 1000);';
 
 const place = new Sandbox();
 afterAll(() => place.end());
@@ -46,8 +50,7 @@ test('after a shared broker was killed, the next worker starts a new one', async
 });
 
 test('only workers that share a broker and have no options get that of exec, as it is', async () => {
-  const script = 'console.log(JSON.stringify(process.env)); setInterval(() => {}, 1000);';
-  const env = JSON.parse((await start(['exec', process.execPath, '-e', script])).line);
+  const env = JSON.parse((await start(['exec', process.execPath, '-e', REPORTER])).line);
   const execBroker = await connectBroker(env.OTTLA_URL, { token: env.OTTLA_TOKEN });
   await execBroker.produce('orders', [{ value: 'prepared' }]);
   const shared = `--shared=${randomUUID()}`;
@@ -57,6 +60,19 @@ test('only workers that share a broker and have no options get that of exec, as 
   await (await startWorker([shared], env)).server.stop();
   const { broker } = await startWorker([shared], env);
   expect(await broker.messages('orders')).toHaveLength(1);
+});
+
+test("exec --console prints the link of each worker's broker, whose output may be hidden", async () => {
+  const { server, line } = await start(['exec', '--console', process.execPath, '-e', REPORTER]);
+  for (let worker = 0; worker < 2; worker++) {
+    const { broker } = await startWorker([], JSON.parse(line));
+    await server.until(
+      new RegExp(`console of the tests is at ${broker.consoleUrl?.split('?')[0]}`),
+    );
+  }
+  expect(server.stderr.match(/console of the tests/g)).toHaveLength(2);
+  const { bypassedFile } = JSON.parse(JSON.parse(line).OTTLA_EXEC_OPTIONS);
+  if (process.platform !== 'win32') expect(statSync(bypassedFile).mode & 0o777).toBe(0o600);
 });
 
 test.each(['--data-dir', '--client-files'])(

@@ -1,6 +1,5 @@
 /** `ottla exec`: runs a command, usually tests, with a broker that exists only for it. */
 import { spawn } from 'node:child_process';
-import { existsSync, writeFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { parseArgs } from 'node:util';
 import { invariant } from '../../base/invariant';
@@ -20,6 +19,7 @@ import {
   type StartedBroker,
   startForTests,
 } from '../exec/broker';
+import { isBypassed, markBypassed, printConsolesOfTests } from '../exec/bypass';
 import { printDuplicates } from '../exec/duplicate';
 import {
   BROKER_FLAGS,
@@ -74,6 +74,7 @@ export async function runExec(args: readonly string[]): Promise<void> {
   });
   const { broker, failed, context, options } = execBroker;
   if (broker.consoleUrl !== undefined) printError(`ottla: the console is at ${broker.consoleUrl}`);
+  if (options.console) printConsolesOfTests(context);
   let crashExitCode = 0;
   failed.catch((error: unknown) => {
     crashExitCode = reportCrash(error);
@@ -105,8 +106,7 @@ async function startBroker(flagOptions: BrokerOptions): Promise<ExecBroker> {
   // In `ottla exec --strict -- npm test`, the script of the suite can be an `ottla exec` too.
   const outerExec = readExecContext();
   const options = outerExec ? inheritOptions(flagOptions, outerExec.options) : flagOptions;
-  // This marker file tells the outer `exec` that the tests do not use its broker.
-  if (outerExec !== undefined) writeFileSync(outerExec.bypassedFile, '');
+  if (outerExec !== undefined) markBypassed(outerExec);
   if (options.duplicate?.length === 0) {
     throw new ExitError(USAGE, 'ottla: --duplicate needs topics, like orders,payments.');
   }
@@ -138,11 +138,6 @@ async function startBroker(flagOptions: BrokerOptions): Promise<ExecBroker> {
     bypassedFile: reserveTemporaryFile(),
   };
   return { ...startedBroker, log, context, options };
-}
-
-/** Whether all test runners have started brokers of their own. They leave marker files. */
-function isBypassed({ bypassedFile, usedFile }: ExecContext): boolean {
-  return existsSync(bypassedFile) && !existsSync(usedFile);
 }
 
 /** Prints what the broker knows about why the command may have failed. */

@@ -14,7 +14,7 @@ import { buildInfo } from '../../testing/control/methods';
 import { checkCombination } from '../../testing/options/check';
 import { type ExecContext, readExecContext } from '../../testing/options/exec-context';
 import type { BrokerOptions } from '../../testing/options/types';
-import { printError } from '../shared/output';
+import { markBypassed } from './bypass';
 import { type ChildBroker, startChildBroker } from './child-broker';
 import { listenOrConnect } from './local-socket';
 import { inheritOptions, mergeOptions } from './merge';
@@ -74,10 +74,7 @@ async function startOwnBroker(
 ): Promise<ChildBroker> {
   const duplicatesFile = exec?.options.duplicate ? exec.duplicatesFile : undefined;
   const broker = await startChildBroker(options, duplicatesFile);
-  // The marker tells `ottla exec` that these tests did not use its broker.
-  if (exec !== undefined) writeFileSync(exec.bypassedFile, '');
-  const { consoleUrl } = broker.readyLine;
-  if (exec?.options.console) printError(`ottla: the console of the tests is at ${consoleUrl}`);
+  if (exec !== undefined) markBypassed(exec, broker.readyLine.consoleUrl);
   return broker;
 }
 

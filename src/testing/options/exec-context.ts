@@ -22,7 +22,10 @@ export interface ExecContext {
   readonly duplicatesFile: string;
   /** The path of a file that exists once a test runner has used the broker of `exec`. */
   readonly usedFile: string;
-  /** The path of a file that exists once a test runner has started its own broker instead. */
+  /**
+   * The path of a file that exists once a test runner has started its own broker instead. Each such
+   * broker with a console appends a line with its link.
+   */
   readonly bypassedFile: string;
 }
 

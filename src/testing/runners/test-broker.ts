@@ -2,7 +2,12 @@
  * Keeps the broker of the current test file, and prepares it for each test. The integrations of
  * Jest, Vitest and node:test all use it.
  */
-import { connectBroker, type RemoteBroker, type ResetOptions, type RunnerOptions } from '../../index';
+import {
+  connectBroker,
+  type RemoteBroker,
+  type ResetOptions,
+  type RunnerOptions,
+} from '../../index';
 import type { ReadyLine } from '../control/api';
 import { PLUMBING } from '../plumbing';
 import { requireAwait, requireRedelivery } from './test-checks';
