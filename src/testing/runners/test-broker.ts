@@ -83,7 +83,7 @@ function formatCall(helperName: string, [topicOrGroup]: readonly unknown[]): str
  * Returns the options of the reset before each test, or undefined if there is none. By default,
  * nothing resets a broker that other workers use, or whose data should outlast it.
  */
-export function chooseReset(options: RunnerOptions): ResetOptions | undefined {
+function chooseReset(options: RunnerOptions): ResetOptions | undefined {
   const { shared, dataDir, resetBeforeEach = !shared && dataDir === undefined } = options;
   if (resetBeforeEach === false) return undefined;
   return resetBeforeEach === true ? {} : resetBeforeEach;
