@@ -28,6 +28,21 @@ test('a missing await in the last concurrent test makes the run of Vitest fail',
   }
 }, 120_000);
 
+test("the setup files of a project run after ottla's, also if they are inherited", async () => {
+  const place = newProject();
+  try {
+    const projects = [{ extends: true, test: { name: 'app', setupFiles: ['./own.mjs'] } }];
+    configureVitest(place, {}, { projects, setupFiles: './inherited.mjs', globals: true });
+    for (const name of ['own', 'inherited']) {
+      place.write(`${name}.mjs`, `globalThis.${name} = process.env.KAFKA_BROKERS;`);
+    }
+    place.write('a.test.mjs', "test('has both', () => expect(own + inherited).toMatch(/:.*:/));");
+    expect(await runIn(place, VITEST)).toMatchObject({ exitCode: 0 });
+  } finally {
+    await place.end();
+  }
+});
+
 test('a project gets the options of the root with extends, and an error without it', async () => {
   const place = newProject();
   try {

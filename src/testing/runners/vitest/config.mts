@@ -12,9 +12,10 @@ import { chooseRunnerTimeout } from '../test-broker.js';
 const DEFAULT_TEST_TIMEOUT_MS = 5000;
 const DEFAULT_HOOK_TIMEOUT_MS = 10_000;
 
-/** What the plugin reads of the user's configuration. */
+/** What the plugin reads or changes in the user's configuration. */
 interface UserConfig {
-  readonly test?: {
+  test?: {
+    readonly setupFiles?: string | readonly string[];
     readonly testTimeout?: number;
     readonly hookTimeout?: number;
     readonly env?: NodeJS.ProcessEnv;
@@ -39,7 +40,12 @@ export function ottla(options: RunnerOptions = {}): {
 } {
   return {
     name: 'ottla',
-    config: (userConfig: UserConfig) => ({ test: buildTestConfig(options, userConfig) }),
+    config(userConfig: UserConfig) {
+      // The user's files may load the application. Vite would append a file that this hook returns.
+      const setupFiles = [resolveSibling('setup-file.mjs'), userConfig.test?.setupFiles ?? []];
+      userConfig.test = { ...userConfig.test, setupFiles: [...new Set(setupFiles.flat())] };
+      return { test: buildTestConfig(options, userConfig) };
+    },
   };
 }
 
@@ -50,7 +56,8 @@ function buildTestConfig(options: RunnerOptions, { test = {} }: UserConfig) {
     sharedViteServer: false,
     provide: { ottlaOptions: options },
     globalSetup: [resolveSibling('global-setup.mjs')],
-    setupFiles: [resolveSibling('setup-file.mjs')],
+    // In parallel, the user's setup files would not wait for the broker.
+    sequence: { setupFiles: 'list' },
     // Timeouts on the command line still win, because Vitest applies them afterwards.
     testTimeout: test.testTimeout ?? chooseRunnerTimeout(DEFAULT_TEST_TIMEOUT_MS, waitTimeoutMs),
     hookTimeout: test.hookTimeout ?? chooseRunnerTimeout(DEFAULT_HOOK_TIMEOUT_MS, waitTimeoutMs),
