@@ -65,7 +65,7 @@ final class BrokerProcess {
             var broker = new BrokerProcess(flags, options);
             // This prepares Gson while Node.js starts.
             Json.RESULTS.getAdapter(Results.Info.class);
-            String line = broker.readyLine.completeOnTimeout(null, 120, SECONDS).join();
+            String line = broker.awaitReadyLine();
             if (line == null) {
                 String state = broker.describe();
                 broker.stop();
@@ -85,6 +85,18 @@ final class BrokerProcess {
             return new Ottla(control, null);
         } catch (IOException error) {
             throw new IllegalStateException("ottla cannot start. " + error.getMessage(), error);
+        }
+    }
+
+    /** Returns null if the broker exits or hangs instead. */
+    private String awaitReadyLine() throws IOException {
+        try {
+            return readyLine.completeOnTimeout(null, 120, SECONDS).get();
+        } catch (ExecutionException | InterruptedException error) {
+            // The future never fails, so this is an interrupt.
+            process.destroy();
+            Thread.currentThread().interrupt();
+            throw new IOException("The thread that starts the broker was interrupted.", error);
         }
     }
 

@@ -2,8 +2,6 @@ package dev.ottla;
 
 import com.google.gson.JsonObject;
 import dev.ottla.Results.GuaranteeReport;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 
 /** Calls the test's functions for {@link Ottla#checkGuarantee}. The broker chooses each step. */
 final class Check {
@@ -32,10 +30,12 @@ final class Check {
             return step.report;
         } catch (Throwable error) {
             try {
-                control.call("continueCheck", Json.object("id", step.id, "cancel", true));
+                control.callUninterruptibly("continueCheck", Json.object("id", step.id, "cancel", true));
             } catch (AssertionError | RuntimeException other) {
                 error.addSuppressed(other);
             }
+            // An interrupt ends the check in the same way if it hits a helper that the test's function has called.
+            if (error.getCause() instanceof InterruptedException interrupt && Thread.interrupted()) throw interrupt;
             throw error;
         }
     }
@@ -75,19 +75,7 @@ final class Check {
         }
     }
 
-    /** Reading a socket ignores the interrupt of JUnit's {@code @Timeout}, so another thread does it. */
-    private Step request(String method, JsonObject arguments) throws Exception {
-        var response = new FutureTask<>(() -> control.call(method, arguments));
-        var thread = new Thread(response, "ottla-check");
-        thread.setDaemon(true);
-        thread.start();
-        try {
-            return Json.RESULTS.fromJson(response.get(), Step.class);
-        } catch (ExecutionException wrapper) {
-            // The stack trace must lead to the test.
-            Throwable cause = wrapper.getCause().fillInStackTrace();
-            if (cause instanceof Error error) throw error;
-            throw (Exception) cause;
-        }
+    private Step request(String method, JsonObject arguments) throws InterruptedException {
+        return Json.RESULTS.fromJson(control.callInterruptibly(method, arguments), Step.class);
     }
 }

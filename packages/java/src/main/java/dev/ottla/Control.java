@@ -12,6 +12,8 @@ import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
 import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 
 /** The client of the control port. It avoids java.net.http, which prepares TLS and so starts slowly. */
 final class Control {
@@ -53,7 +55,34 @@ final class Control {
         }
     }
 
+    /** Throws IllegalStateException at an interrupt, which it keeps. The broker still finishes the call. */
     JsonElement call(String method, JsonObject arguments) {
+        try {
+            return callInterruptibly(method, arguments);
+        } catch (InterruptedException error) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(method + " was interrupted.", error);
+        }
+    }
+
+    /** Reading a socket ignores the interrupt of JUnit's {@code @Timeout}, so another thread does it. */
+    JsonElement callInterruptibly(String method, JsonObject arguments) throws InterruptedException {
+        var response = new FutureTask<>(() -> callUninterruptibly(method, arguments));
+        var thread = new Thread(response, "ottla-" + method);
+        thread.setDaemon(true);
+        thread.start();
+        try {
+            return response.get();
+        } catch (ExecutionException wrapper) {
+            // The stack trace must lead to the test.
+            Throwable cause = wrapper.getCause().fillInStackTrace();
+            if (cause instanceof Error error) throw error;
+            throw (RuntimeException) cause;
+        }
+    }
+
+    /** For cleanups, which must finish in an interrupted thread too. */
+    JsonElement callUninterruptibly(String method, JsonObject arguments) {
         try {
             var http = post(method, arguments);
             int status = http.getResponseCode();
