@@ -154,13 +154,13 @@ const withGradle: Case = {
 export const parts = [
   part(
     needs('mvn'),
-    withMaven('with Spring Boot 4', 27),
+    withMaven('with Spring Boot 4', 28),
     ...[
-      withMaven('with Spring Boot 3.5', 27, (project) => useOlderBoot(project, '3.5.16')),
-      withMaven('with Spring Boot 3.1', 27, (project) => useOlderBoot(project, '3.1.12')),
-      withMaven('with Spring Boot 2.7 and JUnit 4', 27, withJUnit4),
-      withMaven("without Kafka's server and Scala", 26, withoutServer),
-      withMaven('without spring-kafka-test', 17, withoutKafkaTest),
+      withMaven('with Spring Boot 3.5', 28, (project) => useOlderBoot(project, '3.5.16')),
+      withMaven('with Spring Boot 3.1', 28, (project) => useOlderBoot(project, '3.1.12')),
+      withMaven('with Spring Boot 2.7 and JUnit 4', 28, withJUnit4),
+      withMaven("without Kafka's server and Scala", 27, withoutServer),
+      withMaven('without spring-kafka-test', 18, withoutKafkaTest),
     ].map(long),
     underExec,
     underExecWithFile,

@@ -32,6 +32,19 @@ const RESOLUTIONS = [
   ['node10', 'commonjs'],
 ] as const;
 
+interface TestResult {
+  readonly title: string;
+  readonly status: string;
+  readonly failureMessages: readonly string[];
+}
+
+/** The arguments of Node.js that run the project `hooks`, and its number of tests. */
+const HOOK_RUNS = [
+  ['Jest', ['node_modules/jest/bin/jest.js', '--json', '--runInBand'], 22],
+  ['Vitest', ['node_modules/vitest/vitest.mjs', 'run', '--reporter=json'], 23],
+  ['node:test', ['--test', '--test-reporter=./reporter.mjs', 'node.test.mjs', 'node.test.cjs'], 25],
+] as const;
+
 export const suite: OwnBrokersSuite = {
   name: 'embed',
   broker: 'own',
@@ -111,6 +124,13 @@ export const suite: OwnBrokersSuite = {
           await runOrThrow(process.execPath, [TSC, ...STRICT, ...options, 'jest.ts'], { cwd });
         }),
     },
+    ...HOOK_RUNS.map(([runner, args, testCount]) => ({
+      name: `${runner} resets only between tests, and fails those whose setup has produced`,
+      run: () =>
+        inCopyOf(join(__dirname, 'projects', 'hooks'), new Map(), async (cwd) => {
+          checkVerdicts(await run(process.execPath, args, { cwd, env: QUIET_ENV }), testCount);
+        }),
+    })),
     ...(['jest', 'vitest'] as const).flatMap((runner) => [
       ...['with', 'without'].map((preset) => ({
         name: `the matchers fail the right tests in ${runner} ${preset} the preset`,
@@ -138,20 +158,28 @@ export const suite: OwnBrokersSuite = {
   ],
 };
 
-/** A test of the project must fail if its name ends with the text of an error, and only then. */
 function checkMatchers(runner: 'jest' | 'vitest', preset: string): Promise<void> {
   return inCopyOf(join(__dirname, 'projects', 'matchers'), new Map(), async (cwd) => {
     const args = runner === 'jest' ? ['--json', '--runInBand'] : ['run', '--reporter=json'];
     const env = { ...QUIET_ENV, PRESET: preset };
-    const { stdout, stderr } = await run(`node_modules/.bin/${runner}`, args, { cwd, env });
-    const results = JSON.parse(stdout).testResults[0].assertionResults;
-    equal(results.length, preset === 'with' ? 12 : 8, stdout + stderr);
-    for (const { title, status, failureMessages } of results) {
-      const [, error] = title.split(' fails with ');
-      equal(status, error === undefined ? 'passed' : 'failed', `${title}: ${failureMessages}`);
-      if (error !== undefined) ok(failureMessages.join().includes(error), failureMessages.join());
-    }
+    const output = await run(`node_modules/.bin/${runner}`, args, { cwd, env });
+    checkVerdicts(output, preset === 'with' ? 12 : 8);
   });
+}
+
+/** A test in the report must fail if its name ends with the text of an error, and only then. */
+function checkVerdicts(
+  { stdout, stderr }: { stdout: string; stderr: string },
+  count: number,
+): void {
+  const files: { assertionResults: TestResult[] }[] = JSON.parse(stdout).testResults;
+  const results = files.flatMap(({ assertionResults }) => assertionResults);
+  equal(results.length, count, stdout + stderr);
+  for (const { title, status, failureMessages } of results) {
+    const [, error] = title.split(' fails with ');
+    equal(status === 'failed', error !== undefined, `${title}: ${failureMessages}`);
+    if (error !== undefined) ok(failureMessages.join().includes(error), failureMessages.join());
+  }
 }
 
 /** Runs three test files that each write a message, on two workers. Counts workers and brokers. */

@@ -245,7 +245,7 @@ def kafka(kafka_session: Broker, _ottla_clean: None) -> Broker:
 @pytest.fixture
 def _ottla_clean(kafka_session: Broker, request: pytest.FixtureRequest) -> Iterator[None]:
     running = request.config.stash[_RUNNING]
-    running.start_test()
+    running.start_test(request.fixturenames, "a fixture with function scope")
     request.node.stash[_USES_KAFKA] = True
     yield
     running.end_test()
@@ -256,6 +256,21 @@ def _ottla_clean_first(request: pytest.FixtureRequest) -> None:
     """Otherwise `test(seeded, kafka)` would lose what the fixture `seeded` has produced."""
     if "_ottla_clean" in request.fixturenames:
         request.getfixturevalue("_ottla_clean")
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_fixture_setup(
+    fixturedef: Any, request: pytest.FixtureRequest
+) -> Generator[None, Any, None]:
+    """Tells the broker which messages come from a fixture with a wider scope."""
+    running = request.config.stash.get(_RUNNING, None)
+    is_wide = fixturedef.scope != "function" and fixturedef.argname != "kafka_session"
+    if running is None or not is_wide or "kafka_session" not in request.fixturenames:
+        yield
+        return
+    running.start_setup(fixturedef.argname)
+    yield
+    running.start_setup(None)
 
 
 @pytest.hookimpl(trylast=True)

@@ -53,6 +53,67 @@ def test_each_test_starts_clean_and_wider_fixtures_keep_working(pytester):
     pytester.runpytest().assert_outcomes(passed=3)
 
 
+def test_only_the_tests_whose_wider_fixture_has_produced_fail(pytester):
+    pytester.makepyfile("""
+        import pytest
+
+        @pytest.fixture(scope="module")
+        def seeded(kafka_session):
+            kafka_session.produce("orders", value="a")
+
+        @pytest.fixture(scope="class")
+        def at_teardown(kafka_session):
+            yield
+            kafka_session.produce("orders", value="a")
+
+        @pytest.fixture(scope="module")
+        def snapshot(kafka_session):
+            kafka_session.produce("catalog", value="a")
+            return kafka_session.snapshot()
+
+        def test_right_without_a_reset(seeded, kafka_session):
+            kafka_session.produce("orders", value="b")
+
+        def test_wrong(seeded, kafka): pass
+        def test_right_without_the_fixture(kafka): pass
+        def test_wrong_again(seeded, kafka): pass
+
+        class TestFirst:
+            def test_right(self, at_teardown, kafka):
+                kafka.produce("orders", value="b")
+
+        class TestSecond(TestFirst): pass
+
+        def test_right_with_a_snapshot(snapshot, kafka):
+            kafka.restore(snapshot)
+            assert len(kafka.messages("catalog")) == 1
+    """)
+    result = pytester.runpytest()
+    result.assert_outcomes(passed=5, errors=2)
+    result.stdout.fnmatch_lines(["E*to orders*function scope*snapshot()*reset()*"])
+    result.stdout.no_fnmatch_line("ERROR*test_right*")
+
+
+def test_the_base_class_fails_the_tests_whose_set_up_class_has_produced(pytester):
+    pytester.makepyfile("""
+        from ottla import unittest
+
+        class Wrong(unittest.KafkaTestCase):
+            @classmethod
+            def setUpClass(cls):
+                super().setUpClass()
+                cls.kafka_class.produce("orders", value="a")
+
+            def test_first(self): pass
+            def test_second(self): pass
+
+        class Right(Wrong):
+            kafka_options = {"reset_before_each": False}
+    """)
+    result = pytester.run(sys.executable, "-m", "unittest")
+    result.stderr.fnmatch_lines(["*Produce them in setUp.*", "Ran 4 tests*", "FAILED (*=2)"])
+
+
 def test_a_failure_is_short_has_the_log_and_spares_the_next_test(pytester):
     pytester.makepyfile("""
         import asyncio

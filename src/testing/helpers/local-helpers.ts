@@ -82,6 +82,8 @@ import { waitForMessages } from './wait-for-messages';
 
 const FAULT_ID = integer(1);
 const METADATA_API = rule('Metadata', (value) => value === 'Metadata');
+const SUITE = rule('a string', (value) => typeof value === 'string');
+const SUITES = rule('an array', Array.isArray);
 const MOVE_OPTIONS = { to: integer(0), ...WAIT_OPTIONS };
 const MOVE_COORDINATOR_OPTIONS = { group: NAME, transactionalId: NAME, ...MOVE_OPTIONS };
 const NO_REGISTRY =
@@ -171,6 +173,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     try {
       if (schemas !== undefined) records = await schemas.encode(choices, records, wait.timeout);
       const positions = await this.#writer.write(topic, records, wait);
+      if (messages.length > 0) traffic.setupWrites.onProduced(topic);
       return this.#duplicates.appliesTo(topic) ? toFirstCopyPositions(positions) : positions;
     } finally {
       traffic.onWriteEnded(pendingWrite);
@@ -326,10 +329,22 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     );
   }
 
+  async startSetup(suite?: string) {
+    if (suite !== undefined) check('startSetup', 'suite', suite, SUITE);
+    this.cluster.traffic.setupWrites.start(suite);
+  }
+
+  async checkSetup(suites: readonly string[], hook: string) {
+    check('checkSetup', 'suites', suites, SUITES);
+    check('checkSetup', 'hook', hook, NAME);
+    this.cluster.traffic.setupWrites.check(suites, hook);
+  }
+
   async startTest() {
     const { traffic, runningBrokers, leftoverTopics } = this.cluster;
     this.#delivery?.onNextTest();
     traffic.onNextTest();
+    traffic.setupWrites.start();
     // During an outage, we cannot tell which topics exist.
     if (runningBrokers.length === 0) return;
 

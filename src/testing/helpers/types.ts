@@ -174,6 +174,16 @@ export interface HelperCalls {
    */
   startTest(): Promise<void>;
   /**
+   * Marks the start of the hooks that run once for a suite, such as `beforeAll`. `suite` is any id,
+   * and `''` for a new broker. The setup ends at `checkSetup`, `startTest`, or the next such call.
+   */
+  startSetup(suite?: string): Promise<void>;
+  /**
+   * Rejects if the setup of one of `suites` has called `produce()`, and no `snapshot()` or
+   * `reset()` in a setup has followed. The error recommends `hook`, such as `beforeEach`.
+   */
+  checkSetup(suites: readonly string[], hook: string): Promise<void>;
+  /**
    * Waits for idle as `expectMessages` does, for a client that filters messages itself. Its errors
    * start with `call`.
    */

@@ -1,8 +1,16 @@
 /** `ottla/node-test`: a broker for a test file of Node's own test runner. */
-import { after, afterEach, beforeEach } from 'node:test';
+import { randomUUID } from 'node:crypto';
+import { after, afterEach, beforeEach, type TestContext } from 'node:test';
 import type { RemoteBroker, RunnerOptions } from '../../index';
 import { startCommand, type TestRun } from './broker-command';
-import { connectToCommand, installBroker, prepareTest, RESET_TIMEOUT_MS } from './test-broker';
+import type { RunnerTest } from './running-tests';
+import {
+  connectToCommand,
+  FILE_SUITE,
+  installBroker,
+  RESET_TIMEOUT_MS,
+  TestPreparer,
+} from './test-broker';
 import { installTestChecks } from './test-checks';
 
 /** A file can call `useBroker` several times, but needs the checks only once. */
@@ -25,7 +33,7 @@ export async function useBroker(options: RunnerOptions = {}): Promise<RemoteBrok
   // CommonJS files define tests without awaiting this call, so the hooks cannot wait for the start.
   addCheckHooks();
   const brokerPromise = startBrokerForFile(options);
-  addPrepareHook(brokerPromise, options);
+  addPrepareHooks(new TestPreparer(brokerPromise, options));
   return brokerPromise;
 }
 
@@ -42,8 +50,8 @@ function addCheckHooks(): void {
   hasCheckHooks = true;
 
   const checks = installTestChecks();
-  beforeEach(checks.beforeEach);
-  afterEach(checks.afterEach);
+  beforeEach((context) => checks.beforeEach(describeTest(context)));
+  afterEach((context) => checks.afterEach(describeTest(context)));
   // If this hook threw, node:test would skip the user's hooks, and their clients would never stop.
   after(() => checks.afterAll().catch(failFile));
 }
@@ -53,15 +61,40 @@ function failFile({ message }: Error): void {
   process.exitCode = 1;
 }
 
-function addPrepareHook(brokerPromise: Promise<RemoteBroker>, options: RunnerOptions): void {
+/**
+ * No hook of a file runs when one of its suites starts. So the time between two tests counts as the
+ * setup of the second test's suite, if that test is the first in it.
+ */
+function addPrepareHooks(preparer: TestPreparer): void {
+  const options = { timeout: RESET_TIMEOUT_MS };
+  const setups: { readonly id: string; readonly path: string }[] = [];
+  let currentSetupId: string | undefined = FILE_SUITE;
+  let previousPath: string | undefined;
+
+  beforeEach((context) => {
+    const { fullName, name } = context as TestContext;
+    // The names of the suites, as in `billing > refunds > `.
+    const path = fullName.slice(0, -name.length);
+    const isFirstInSuite = !previousPath?.startsWith(path);
+    if (isFirstInSuite && currentSetupId !== undefined) setups.push({ id: currentSetupId, path });
+    currentSetupId = undefined;
+    previousPath = path;
+
+    const suites = setups.filter((setup) => path.startsWith(setup.path)).map(({ id }) => id);
+    return preparer.beforeTest(describeTest(context), suites);
+  }, options);
+
+  afterEach((context) => {
+    // A hook that is added this late runs after all of the user's hooks for the test.
+    (context as TestContext).after(async () => {
+      preparer.afterTest(describeTest(context));
+      currentSetupId = randomUUID();
+      await preparer.beforeSuite(currentSetupId);
+    }, options);
+  });
+}
+
+function describeTest({ signal }: { readonly signal: AbortSignal }): RunnerTest {
   // node:test aborts the signal of a test when that test ends.
-  let outerTestSignal: AbortSignal | undefined;
-  const prepare = async ({ signal }: { readonly signal: AbortSignal }): Promise<void> => {
-    // The hook also runs for subtests, which need the data of the test that contains them.
-    const isSubtest = outerTestSignal !== undefined && !outerTestSignal.aborted;
-    if (isSubtest) return;
-    outerTestSignal = signal;
-    await prepareTest(await brokerPromise, options);
-  };
-  beforeEach(prepare, { timeout: RESET_TIMEOUT_MS });
+  return { key: signal, hasEnded: () => signal.aborted };
 }

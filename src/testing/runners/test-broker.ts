@@ -10,6 +10,7 @@ import {
 } from '../../index';
 import type { ReadyLine } from '../control/api';
 import { PLUMBING } from '../plumbing';
+import { type RunnerTest, RunningTests } from './running-tests';
 import { requireAwait, requireRedelivery } from './test-checks';
 
 /**
@@ -17,6 +18,9 @@ import { requireAwait, requireRedelivery } from './test-checks';
  * Streams, which can take longer than test runners allow by default.
  */
 export const RESET_TIMEOUT_MS = 120_000;
+
+/** The id of the outermost suite for `startSetup`, which is the whole test file. */
+export const FILE_SUITE = '';
 
 /** A timer with a longer delay fires at once. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
@@ -89,15 +93,55 @@ function chooseReset(options: RunnerOptions): ResetOptions | undefined {
   return resetBeforeEach === true ? {} : resetBeforeEach;
 }
 
-/** Resets the broker if the options ask for it, and tells it that a new test begins. */
-export async function prepareTest(
-  broker: RemoteBroker,
-  options: RunnerOptions = {},
-): Promise<void> {
-  const resetOptions = chooseReset(options);
-  if (resetOptions !== undefined) await broker.reset(resetOptions);
-  // A shared broker may be in the middle of another worker's test.
-  if (!options.shared) await broker[PLUMBING].startTest();
+/** Prepares a broker for the suites and the tests of one file. */
+export class TestPreparer {
+  readonly #runningTests = new RunningTests();
+  readonly #resetOptions: ResetOptions | undefined;
+  /** The preparation for the first of the running tests, which the others wait for too. */
+  #preparation: Promise<void> | undefined;
+
+  constructor(
+    private readonly broker: RemoteBroker | Promise<RemoteBroker>,
+    private readonly options: RunnerOptions,
+  ) {
+    this.#resetOptions = chooseReset(options);
+  }
+
+  /** Call it before the `beforeAll` hooks of a suite, with an id that is unique in the file. */
+  async beforeSuite(suite: string): Promise<void> {
+    // The broker could not tell the messages of the hooks from those of a running test.
+    if (this.#resetOptions === undefined || !this.#runningTests.isEmpty) return;
+    const broker = await this.broker;
+    await broker[PLUMBING].startSetup(suite);
+  }
+
+  /**
+   * Resets the broker if the options ask for it, unless another test is running. Rejects if the
+   * setup of one of the test's `suites` has produced messages, which the reset removes.
+   */
+  async beforeTest(test: RunnerTest, suites: readonly string[]): Promise<void> {
+    const setupCheck = this.#checkSetup(suites);
+    if (this.#runningTests.add(test)) this.#preparation = setupCheck.then(() => this.#prepare());
+    await Promise.all([setupCheck, this.#preparation]);
+  }
+
+  /** Ends a test before its `hasEnded` says so. */
+  afterTest(test: RunnerTest): void {
+    this.#runningTests.delete(test);
+  }
+
+  async #checkSetup(suites: readonly string[]): Promise<void> {
+    if (this.#resetOptions === undefined) return;
+    const broker = await this.broker;
+    await broker[PLUMBING].checkSetup(suites, 'beforeEach');
+  }
+
+  async #prepare(): Promise<void> {
+    const broker = await this.broker;
+    if (this.#resetOptions !== undefined) await broker.reset(this.#resetOptions);
+    // A shared broker may be in the middle of another worker's test.
+    if (!this.options.shared) await broker[PLUMBING].startTest();
+  }
 }
 
 /** Returns the timeout of tests or hooks in milliseconds, for users who have set none. */

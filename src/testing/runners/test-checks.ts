@@ -1,14 +1,15 @@
 /** Fails a test for the mistakes that show only at its end: an unused fault, a missing `await`. */
 import type { RemoteBroker } from '../../index';
 import { PLUMBING } from '../plumbing';
+import { type RunnerTest, RunningTests } from './running-tests';
 
 /** Throws or rejects if the test has made a mistake. */
 type Check = () => unknown;
 
 /** The functions that a runner must call from its hooks. The promises reject if a check fails. */
 interface CheckHooks {
-  beforeEach(): void;
-  afterEach(): Promise<void>;
+  beforeEach(test: RunnerTest): void;
+  afterEach(test: RunnerTest): Promise<void>;
   afterAll(): Promise<void>;
 }
 
@@ -26,24 +27,24 @@ const globals = globalThis as { [CHECK_AFTER_TEST]?: (check: Check) => void };
 export function installTestChecks(): CheckHooks {
   const fileChecks: Check[] = [];
   const testChecks: Check[] = [];
-  // With subtests, several tests run at once. The last one to end runs the checks.
-  let runningTestCount = 0;
+  // Nothing says which of several running tests has made a call. The last to end runs the checks.
+  const runningTests = new RunningTests();
 
   globals[CHECK_AFTER_TEST] = (check) => {
-    if (runningTestCount > 0) testChecks.push(check);
-    else fileChecks.push(check);
+    if (runningTests.isEmpty) fileChecks.push(check);
+    else testChecks.push(check);
   };
 
   return {
-    beforeEach() {
-      runningTestCount += 1;
+    beforeEach(test) {
+      // If the runner has skipped `afterEach`, this test must not fail for the previous one.
+      if (runningTests.add(test)) fileChecks.push(...testChecks.splice(0));
     },
-    async afterEach() {
-      // A runner also calls this if an earlier hook has failed and `beforeEach` did not run.
-      runningTestCount = Math.max(0, runningTestCount - 1);
-      if (runningTestCount === 0) await drainChecks(testChecks);
+    async afterEach(test) {
+      runningTests.delete(test);
+      if (runningTests.isEmpty) await drainChecks(testChecks);
     },
-    afterAll: () => drainChecks(fileChecks),
+    afterAll: () => drainChecks([...fileChecks.splice(0), ...testChecks.splice(0)]),
   };
 }
 

@@ -1,8 +1,9 @@
 /** Gives the test files of Jest and Vitest the broker of their worker. */
 import { runInThisContext } from 'node:vm';
 import type { RemoteBroker, RunnerOptions } from '../../index';
+import { PLUMBING } from '../plumbing';
 import type { TestRun } from './broker-command';
-import { connectToCommand } from './test-broker';
+import { connectToCommand, FILE_SUITE } from './test-broker';
 
 // A runner can give each test file a sandbox with new globals and modules. The commands outlive
 // it, and must not keep it in memory, so Node.js itself loads their module.
@@ -20,6 +21,7 @@ export async function provideBroker(options: RunnerOptions, run: TestRun): Promi
   const keepsData = options.shared || (options.dataDir !== undefined && !options.resetBeforeEach);
   if (isReused && !keepsData) {
     await broker.reset({ deleteTopics: true, deleteSubjects: 'own' });
+    await broker[PLUMBING].startSetup(FILE_SUITE);
   }
   return broker;
 }

@@ -102,6 +102,7 @@ export class ClusterState implements StateHelpers {
       this.#nodes.runWhenReady(this.#findBlocker, () => this.#save()),
     );
     this.#snapshots.add(id, state);
+    this.cluster.traffic.setupWrites.onSnapshotOrReset();
     return { id };
   }
 
@@ -136,6 +137,7 @@ export class ClusterState implements StateHelpers {
 
     // This resets the helpers again, because the test may have called one during the waits.
     traffic.reset();
+    traffic.setupWrites.onSnapshotOrReset();
     await this.#replaceStateDuringRejoin(plan);
     // The next test must not find the requests that clients have sent in the meantime.
     traffic.journal.clear();

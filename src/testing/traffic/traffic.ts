@@ -25,6 +25,7 @@ import { ActiveConsumers } from './active-consumers';
 import { ClientConnection, type ConnectionStatus } from './client-connection';
 import { IdleRequests } from './idle-requests';
 import { createEntry, Journal, type OpenEntry } from './journal';
+import { SetupWrites } from './setup-writes';
 
 /** The client ids with which brokers connect to each other, on the listener of clients. */
 const BROKER_CLIENT_ID = /^broker-\d+-(fetcher-|transaction-|share-|offsets$)/;
@@ -92,6 +93,7 @@ export interface Stage {
 /** Tracks what the clients of a cluster do. All nodes share one instance, across restarts. */
 export class Traffic implements RequestInterceptor {
   readonly journal = new Journal();
+  readonly setupWrites = new SetupWrites();
   readonly warnings = new LeniencyWarnings('stderr');
   readonly reads: GroupReads;
   readonly consumers: ActiveConsumers;

@@ -2,6 +2,7 @@ package checks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.InstanceOfAssertFactories.LIST;
 
 import dev.ottla.Fault;
 import dev.ottla.Idle;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.logging.Logger;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -129,6 +131,27 @@ class ContextsTest {
         for (Run run : runs) run.test(() -> run.kafka.produce("a", NewMessage.of("old")));
         keeps.test(() -> assertThat(keeps.kafka.messages("a")).hasSize(1));
         resets.test(() -> assertThat(resets.kafka.messages("a")).isEmpty());
+    }
+
+    @Test
+    void aResetSparesARunningTestAndReportsTheMessagesOfBeforeAll() throws Exception {
+        Run run = new Run(Resets.class);
+        run.test(() -> {
+            run.kafka.produce("a", NewMessage.of("running"));
+            var otherTest = new FutureTask<>(() -> {
+                run.test(() -> {});
+                return run.kafka.messages("a");
+            });
+            new Thread(otherTest).start();
+            assertThat(otherTest).succeedsWithin(Duration.ofMinutes(1)).asInstanceOf(LIST).hasSize(1);
+        });
+        run.test(() -> assertThat(run.kafka.messages("a")).isEmpty());
+
+        run.manager.beforeTestClass();
+        run.kafka.produce("a", NewMessage.of("once"));
+        assertThatThrownBy(() -> run.test(() -> {})).hasMessageContaining("@BeforeEach");
+        run.manager.beforeTestClass();
+        run.test(() -> assertThat(run.kafka.messages("a")).isEmpty());
     }
 
     @Test

@@ -5,7 +5,7 @@ from __future__ import annotations
 import inspect
 import os
 from contextlib import suppress
-from typing import Any, Mapping
+from typing import Any, Mapping, Sequence
 
 from ._broker import Broker
 from ._errors import ArgumentError, FailedError
@@ -65,8 +65,15 @@ class RunnerBroker:
         self._process = Process(encode_options(broker_options), flags)
         self.broker = Broker._from_process(self._process)
 
-    def start_test(self) -> None:
+    def start_setup(self, suite: str | None) -> None:
+        """Marks the start of a setup that runs once for several tests. None marks its end."""
         if self._resets:
+            self.broker._call("startSetup", suite=suite)
+
+    def start_test(self, suites: Sequence[str], hook: str) -> None:
+        """Raises FailedError, which recommends `hook`, if a setup in `suites` has produced."""
+        if self._resets:
+            self.broker._call("checkSetup", suites=list(suites), hook=hook)
             self.broker.reset(**self._reset_before)
         if not self.is_shared:
             self.broker._start_test()

@@ -66,7 +66,8 @@ class KafkaTestCase(unittest.TestCase):
     def setUp(self) -> None:
         """Sets `kafka` and by default resets it. A fault that never hits fails the test."""
         self.kafka = self.kafka_class
-        self._ottla.start_test()
+        # The broker is new, so `setUpClass` has run as its outermost suite.
+        self._ottla.start_test([""], "setUp")
         self.addCleanup(self._ottla.end_test)
         self.addCleanup(self._ottla.check_faults)
         super().setUp()

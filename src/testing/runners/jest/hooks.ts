@@ -2,22 +2,90 @@
  * Registers the preset's hooks, which prepare the broker before each test and check for mistakes
  * after it. `setup-file.ts` cannot do that, because it runs before Jest's hooks exist.
  */
-import { chooseRunnerTimeout, prepareTest, RESET_TIMEOUT_MS } from '../test-broker';
+import { promisify, types } from 'node:util';
+import type { RunnerTest } from '../running-tests';
+import { chooseRunnerTimeout, FILE_SUITE, RESET_TIMEOUT_MS, TestPreparer } from '../test-broker';
 import { installTestChecks } from '../test-checks';
 import { broker } from './index';
-import { hasDefaultTimeout, JEST_DEFAULT_TIMEOUT_MS, readPresetOptions } from './state';
+import {
+  hasDefaultTimeout,
+  JEST_DEFAULT_TIMEOUT_MS,
+  type JestSuite,
+  type JestTest,
+  readPresetOptions,
+  readState,
+} from './state';
 
 // Jest itself provides this module. Unlike the globals, it also exists with `injectGlobals: false`.
-const { afterAll, afterEach, beforeEach, jest: jestObject } = require('@jest/globals');
+const { afterAll, afterEach, beforeAll, beforeEach, jest: jestObject } = require('@jest/globals');
 
-const options = readPresetOptions();
+const preparer = new TestPreparer(broker, readPresetOptions());
 const checks = installTestChecks();
+const suiteIds = new Map<JestSuite, number>();
+/** The running test that is not concurrent. Jest runs `afterEach` for it whatever happens. */
+let sequentialTest: RunnerTest | undefined;
 
 if (hasDefaultTimeout()) {
   jestObject.setTimeout(chooseRunnerTimeout(JEST_DEFAULT_TIMEOUT_MS, broker.waitTimeout));
 }
 
-beforeEach(checks.beforeEach);
-beforeEach(() => prepareTest(broker, options), RESET_TIMEOUT_MS);
-afterEach(checks.afterEach, RESET_TIMEOUT_MS);
+beforeAll(() => {
+  for (const child of readState().rootDescribeBlock?.children ?? []) addHooks(child);
+});
+beforeEach(() => {
+  const test: RunnerTest = { key: Symbol(), hasEnded: () => sequentialTest !== test };
+  sequentialTest = test;
+  return startTest(test, readState().currentlyRunningTest?.parent);
+}, RESET_TIMEOUT_MS);
+afterEach(async () => {
+  const test = sequentialTest;
+  sequentialTest = undefined;
+  if (test !== undefined) await checks.afterEach(test);
+}, RESET_TIMEOUT_MS);
 afterAll(checks.afterAll, RESET_TIMEOUT_MS);
+
+function startTest(test: RunnerTest, suite: JestSuite | undefined): Promise<void> {
+  checks.beforeEach(test);
+  return preparer.beforeTest(test, listSuiteIds(suite));
+}
+
+/** Jest runs no hook of the file when a suite starts, and none for a concurrent test. */
+function addHooks(node: JestSuite | JestTest): void {
+  if (node.type === 'test') {
+    // Only Jest itself can run a generator.
+    if (node.concurrent && !types.isGeneratorFunction(node.fn)) wrapConcurrentTest(node);
+    return;
+  }
+  const userHook = node.hooks.find(({ type }) => type === 'beforeAll');
+  const fn = () => preparer.beforeSuite(toSuiteId(node));
+  if (userHook !== undefined) node.hooks.unshift({ ...userHook, fn, timeout: RESET_TIMEOUT_MS });
+  for (const child of node.children) addHooks(child);
+}
+
+function wrapConcurrentTest(jestTest: JestTest): void {
+  // A parameter is the callback `done`.
+  const run = jestTest.fn.length > 0 ? promisify(jestTest.fn) : jestTest.fn;
+  jestTest.fn = async function (this: unknown) {
+    let hasReturned = false;
+    // A test that has timed out has an error, and may never return.
+    const hasEnded = () => hasReturned || jestTest.errors.length > 0;
+    const test = { key: jestTest, hasEnded };
+    try {
+      await startTest(test, jestTest.parent);
+      await run.call(this);
+    } finally {
+      hasReturned = true;
+    }
+    await checks.afterEach(test);
+  };
+}
+
+function listSuiteIds(suite: JestSuite | undefined): string[] {
+  return suite === undefined ? [FILE_SUITE] : [...listSuiteIds(suite.parent), toSuiteId(suite)];
+}
+
+/** Names need not be unique, and `randomize` changes the positions, so suites get numbers. */
+function toSuiteId(suite: JestSuite): string {
+  if (!suiteIds.has(suite)) suiteIds.set(suite, suiteIds.size);
+  return String(suiteIds.get(suite));
+}

@@ -1,6 +1,6 @@
 /**
  * Reads what the preset needs to know about the running Jest. Jest has no API that tells a hook the
- * result of a test or its timeout, so those come from its private globals.
+ * result of a test, its timeout or its suites, so those come from its private globals.
  */
 import type { RunnerOptions } from '../../../index';
 
@@ -10,9 +10,27 @@ export const JEST_DEFAULT_TIMEOUT_MS = 5000;
 /** The global in which `jest.setTimeout` stores its argument. */
 const TIMEOUT_OVERRIDE = Symbol.for('TEST_TIMEOUT_SYMBOL');
 
+/** A `describe` block, or the whole file. */
+export interface JestSuite {
+  readonly type: 'describeBlock';
+  readonly parent?: JestSuite;
+  readonly children: readonly (JestSuite | JestTest)[];
+  readonly hooks: { readonly type: string; readonly fn: unknown; readonly timeout?: number }[];
+}
+
+/** A test. Its `errors` are those of the current attempt. */
+export interface JestTest {
+  readonly type: 'test';
+  readonly parent: JestSuite;
+  readonly concurrent: boolean;
+  readonly errors: readonly unknown[];
+  fn: () => unknown;
+}
+
 /** The part of the private state of jest-circus, Jest's default runner, that the preset reads. */
 interface JestState {
-  readonly currentlyRunningTest?: { readonly errors: readonly unknown[] } | null;
+  readonly rootDescribeBlock?: JestSuite;
+  readonly currentlyRunningTest?: JestTest | null;
   readonly testTimeout?: number;
 }
 
@@ -34,7 +52,7 @@ export function hasDefaultTimeout(): boolean {
 }
 
 /** Returns an empty state if this Jest does not keep it in the expected place. */
-function readState(): JestState {
+export function readState(): JestState {
   // The key is not a registered symbol, so `Symbol.for` cannot find it.
   const symbols = Object.getOwnPropertySymbols(globalThis);
   const key = symbols.find(({ description }) => description === 'JEST_STATE_SYMBOL');

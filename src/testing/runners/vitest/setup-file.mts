@@ -2,12 +2,18 @@
  * The plugin runs this before each test file, and so before Vitest loads the application. It
  * provides the broker, and registers the hooks that prepare it and check each test for mistakes.
  */
-import { afterAll, afterEach, beforeEach, inject } from 'vitest';
+import type { RunnerTestCase, RunnerTestSuite } from 'vitest';
+import * as vitest from 'vitest';
 import { connectBroker, type RemoteBroker } from '../../../index.js';
-import { installBroker, prepareTest, RESET_TIMEOUT_MS } from '../test-broker.js';
+import type { RunnerTest } from '../running-tests.js';
+import { FILE_SUITE, installBroker, RESET_TIMEOUT_MS, TestPreparer } from '../test-broker.js';
 import { installTestChecks } from '../test-checks.js';
 import { provideBroker } from '../worker-brokers.js';
 import { addMatchers } from './matchers.mjs';
+
+type GetHooks = typeof import('vitest/suite').getHooks;
+
+const { afterAll, afterEach, beforeAll, beforeEach, inject } = vitest;
 
 // With `isolate: false`, the import alone would add the hooks only to the first test file.
 addMatchers();
@@ -15,18 +21,48 @@ addMatchers();
 const options = inject('ottlaOptions');
 const broker = installBroker(await connectOrStartBroker());
 const checks = installTestChecks();
+const preparer = new TestPreparer(broker, options);
 
-// Vitest does not say which of several concurrent tests has made a call. So their mistakes are
-// checked in `afterAll`, and fail the whole file.
-beforeEach(async ({ task }) => {
-  if (!task.concurrent) checks.beforeEach();
-  // Preparing the broker affects all running tests, so concurrent ones do it only on request.
-  if (!task.concurrent || options.resetBeforeEach) await prepareTest(broker, options);
+// Since Vitest 4.1, the file is the second argument, and a declared first one must name fixtures.
+beforeAll(async function () {
+  // biome-ignore lint/complexity/noArguments: Vitest would reject a rest parameter.
+  const file: RunnerTestSuite = arguments[arguments.length - 1];
+  addSuiteHooks(file, await loadGetHooks());
+});
+beforeEach(({ task }) => {
+  checks.beforeEach(describeTest(task));
+  return preparer.beforeTest(describeTest(task), listSuiteIds(task.suite));
 }, RESET_TIMEOUT_MS);
-afterEach(async ({ task }) => {
-  if (!task.concurrent) await checks.afterEach();
-}, RESET_TIMEOUT_MS);
+afterEach(({ task }) => checks.afterEach(describeTest(task)), RESET_TIMEOUT_MS);
 afterAll(() => checks.afterAll(), RESET_TIMEOUT_MS);
+
+/** No hook of a file runs when one of its suites starts, so this adds one to each suite. */
+function addSuiteHooks(parent: RunnerTestSuite, getHooks: GetHooks): void {
+  for (const suite of parent.tasks) {
+    if (suite.type !== 'suite') continue;
+    const hooks = getHooks(suite).beforeAll;
+    if (hooks.length > 0) hooks.unshift(() => preparer.beforeSuite(suite.id));
+    addSuiteHooks(suite, getHooks);
+  }
+}
+
+/** Vitest 4.1 has moved this function, and Vitest 5 lacks its former module. */
+async function loadGetHooks(): Promise<GetHooks> {
+  const { TestRunner } = vitest as { TestRunner?: { getSuiteHooks: GetHooks } };
+  // With a literal, Vite would fail to resolve the import even where it does not run.
+  const formerModule = 'vitest/suite';
+  return TestRunner?.getSuiteHooks ?? (await import(formerModule)).getHooks;
+}
+
+function describeTest(task: Readonly<RunnerTestCase>): RunnerTest {
+  // Vitest sets the duration after the last hook of the last attempt, unless the test skips itself.
+  const hasEnded = () => task.result?.duration !== undefined || task.mode === 'skip';
+  return { key: task, hasEnded };
+}
+
+function listSuiteIds(suite: RunnerTestSuite | undefined): string[] {
+  return suite === undefined ? [FILE_SUITE] : [...listSuiteIds(suite.suite), suite.id];
+}
 
 /** Connects to the shared broker of `global-setup.mts`, or else uses that of this worker. */
 function connectOrStartBroker(): Promise<RemoteBroker> {

@@ -313,7 +313,7 @@ public final class Ottla implements AutoCloseable {
 
         /** Ends the fault, and sends the responses that it delays. */
         public void remove() {
-            control.call("removeFaults", Json.object("id", id));
+            control.callUninterruptibly("removeFaults", Json.object("id", id));
         }
     }
 
@@ -394,7 +394,7 @@ public final class Ottla implements AutoCloseable {
 
         /** Lets the requests take effect, and ends the hold. It is idempotent. */
         public void release() {
-            control.call("release", Json.object("id", id));
+            control.callUninterruptibly("release", Json.object("id", id));
         }
 
         /** Closes their connections, as if the requests had never arrived, and ends the hold. */
@@ -467,6 +467,7 @@ public final class Ottla implements AutoCloseable {
     /** Unlike {@link Delete#SUBJECTS}, this does not fail with an external registry, which it leaves unchanged. */
     void resetForReuse() {
         control.call("reset", Json.object("deleteTopics", true, "deleteSubjects", "own"));
+        startSetup(RunnerSupport.OUTERMOST_SUITE);
     }
 
     /** Saves the messages, offsets and topics for {@link #restore}. */
@@ -544,7 +545,15 @@ public final class Ottla implements AutoCloseable {
     }
 
     void checkFaults() {
-        control.call("checkFaults", Json.object());
+        control.callUninterruptibly("checkFaults", Json.object());
+    }
+
+    void startSetup(String suite) {
+        control.call("startSetup", Json.object("suite", suite));
+    }
+
+    void checkSetup(List<String> suites) {
+        control.call("checkSetup", Json.object("suites", suites, "hook", "@BeforeEach"));
     }
 
     private JsonObject timed(Object... namesAndValues) {

@@ -57,6 +57,15 @@ final class OttlaExtension
 
     @Override
     public void beforeAll(ExtensionContext context) throws Exception {
+        var outerLease = existingLease(context);
+        // The broker could not tell the messages of a nested class's setup from those of a running test.
+        if (outerLease != null && outerLease.lock.tryAcquire()) {
+            try {
+                RunnerSupport.startSetup(outerLease.broker, context.getRequiredTestClass());
+            } finally {
+                outerLease.lock.release();
+            }
+        }
         if (!resetsBeforeEach(context)) lease(context);
         fill(context, context.getRequiredTestClass(), null);
         fillInstances(context);
@@ -69,7 +78,9 @@ final class OttlaExtension
         var lease = lease(context);
         lease.lock.acquire();
         atEnd(context, lease.lock::release);
-        TestLifecycle.beforeTest(lease.broker, mayHaveData && resetsBeforeEach(context));
+        boolean resets = mayHaveData && resetsBeforeEach(context);
+        if (resets) RunnerSupport.checkSetup(lease.broker, context.getRequiredTestClass());
+        TestLifecycle.beforeTest(lease.broker, resets);
         fillInstances(context);
     }
 

@@ -2,6 +2,8 @@ package dev.ottla;
 
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -14,6 +16,8 @@ import java.util.function.UnaryOperator;
  * {@link OttlaBuilder#startFor} instead. Its maps have the form of the variable OTTLA_OPTIONS.
  */
 public final class RunnerSupport {
+    static final String OUTERMOST_SUITE = "";
+
     private RunnerSupport() {}
 
     /** Returns the attributes that differ from their defaults. {@code resolve} replaces placeholders in strings. */
@@ -30,6 +34,27 @@ public final class RunnerSupport {
     /** The command merges the options with those of {@code ottla exec}. */
     public static Ottla start(String runner, Map<String, Object> options) {
         return BrokerProcess.start(List.of("--runner=" + runner), options);
+    }
+
+    /** Tells the broker that the {@code @BeforeAll} methods of a class run next. */
+    public static void startSetup(Ottla broker, Class<?> testClass) {
+        broker.startSetup(listSuites(testClass).get(0));
+    }
+
+    /** Fails a test if the reset would remove messages that its class or an outer one has produced for all tests. */
+    public static void checkSetup(Ottla broker, Class<?> testClass) {
+        broker.checkSetup(listSuites(testClass));
+    }
+
+    /** The ids of a class and of those around it. The outermost has the id with which a new broker starts. */
+    private static List<String> listSuites(Class<?> testClass) {
+        var suites = new ArrayList<String>();
+        Class<?> type = testClass;
+        for (; type.isMemberClass() && !Modifier.isStatic(type.getModifiers()); type = type.getEnclosingClass()) {
+            suites.add(type.getName());
+        }
+        suites.add(OUTERMOST_SUITE);
+        return suites;
     }
 
     private static Object readAttribute(Annotation annotation, Method attribute) {

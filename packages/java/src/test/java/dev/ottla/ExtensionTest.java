@@ -158,6 +158,97 @@ class ExtensionTest {
         assertEquals(List.of(), run(false, 2, Keeping.class));
     }
 
+    @OttlaTest(topics = "orders")
+    static class ProducesOnce {
+        @BeforeAll
+        static void prepare(Ottla kafka) {
+            kafka.produce("orders", NewMessage.of("tea"));
+        }
+
+        @RepeatedTest(2)
+        void test() {}
+    }
+
+    @OttlaTest(topics = "orders")
+    @TestClassOrder(ClassOrderer.ClassName.class)
+    static class NestedSetups {
+        static Ottla kafka;
+
+        @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+        abstract static class Producing {
+            @AfterEach
+            void produce() {
+                kafka.produce("orders", NewMessage.of("tea"));
+            }
+
+            @AfterAll
+            void produceAtTheEnd() {
+                produce();
+            }
+
+            @Test
+            void test() {}
+        }
+
+        @Nested
+        class A extends Producing {}
+
+        @Nested
+        class B extends Producing {
+            @BeforeAll
+            void prepare() {
+                produce();
+            }
+        }
+
+        @Nested
+        class C extends Producing {}
+
+        @Nested
+        class D extends Producing {
+            @BeforeAll
+            void prepare() {
+                produce();
+                kafka.snapshot();
+            }
+        }
+    }
+
+    @Test
+    void onlyTheTestsWhoseBeforeAllHasProducedFail() {
+        String error = "java.lang.AssertionError: .*to orders .*@BeforeEach.*snapshot.*reset.*";
+        assertLinesMatch(Collections.nCopies(3, error), run(false, 3, ProducesOnce.class, NestedSetups.class));
+        assertLinesMatch(Collections.nCopies(2, error), run(false, 9, Shared.class, ProducesOnce.class));
+    }
+
+    @OttlaTest(topics = "orders", waitTimeout = 3_600_000)
+    @TestMethodOrder(MethodOrderer.MethodName.class)
+    static class TimesOut {
+        static Ottla kafka;
+
+        @RepeatedTest(4)
+        @Timeout(value = 200, unit = TimeUnit.MILLISECONDS)
+        void first(RepetitionInfo info) {
+            switch (info.getCurrentRepetition()) {
+                case 1 -> kafka.waitForMessages("orders", 1);
+                case 2 -> kafka.waitForMessages("orders", 1, message -> true);
+                case 3 -> kafka.waitForGroup("billing");
+                default -> kafka.expectMessages("orders", 1);
+            }
+        }
+
+        @Test
+        void last() {
+            writesTheOnlyMessage(kafka);
+        }
+    }
+
+    @Test
+    void aTimeoutInterruptsAWaitAndSparesTheNextTest() {
+        var failures = assertTimeoutPreemptively(Duration.ofMinutes(2), () -> run(false, 1, TimesOut.class));
+        assertLinesMatch(Collections.nCopies(4, ".*TimeoutException.*interrupted.*"), failures);
+    }
+
     @OttlaTest
     static class UnusedFaults {
         @Test

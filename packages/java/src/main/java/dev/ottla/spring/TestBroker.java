@@ -1,10 +1,12 @@
 package dev.ottla.spring;
 
 import dev.ottla.Ottla;
+import dev.ottla.RunnerSupport;
 import dev.ottla.TestLifecycle;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -40,6 +42,9 @@ final class TestBroker {
     final Map<String, Object> properties = new HashMap<>();
 
     private final Map<String, String> systemProperties = new HashMap<>();
+    /** The threads of the running tests. */
+    private final Set<Thread> testThreads = new HashSet<>();
+
     private ThreadLocal<Object> kafkaCondition = new ThreadLocal<>();
 
     /** Returns null if the class has none. */
@@ -93,16 +98,26 @@ final class TestBroker {
         kafkaCondition.set(as(KAFKA_TYPES.get(0)));
     }
 
-    void beforeTest() {
+    synchronized void beforeClass(Class<?> testClass) {
+        if (RUNNING.contains(this) && options.resetBeforeEach() && testThreads.isEmpty()) {
+            RunnerSupport.startSetup(ottla, testClass);
+        }
+    }
+
+    /** Skips the reset while another test runs. Tests that start together wait for one reset. */
+    synchronized void beforeTest(Class<?> testClass) {
         if (!RUNNING.contains(this)) return;
         // Another context may have started its broker since this one was last used.
         System.getProperties().putAll(systemProperties);
-        TestLifecycle.beforeTest(ottla, options.resetBeforeEach());
+        if (options.resetBeforeEach()) RunnerSupport.checkSetup(ottla, testClass);
+        if (testThreads.isEmpty()) TestLifecycle.beforeTest(ottla, options.resetBeforeEach());
+        testThreads.add(Thread.currentThread());
     }
 
-    /** `failure` is null if the test has passed. */
-    void afterTest(Throwable failure) {
-        if (RUNNING.contains(this)) TestLifecycle.afterTest(ottla, failure);
+    /** The last running test checks the faults. `failure` is null if the test has passed. */
+    synchronized void afterTest(Throwable failure) {
+        testThreads.remove(Thread.currentThread());
+        if (RUNNING.contains(this) && testThreads.isEmpty()) TestLifecycle.afterTest(ottla, failure);
     }
 
     void close() {

@@ -30,10 +30,17 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
     }
 
     @Override
+    public void beforeTestClass(TestContext test) {
+        // This must not load the context before @BeforeAll. A new broker is in its setup anyway.
+        if (TestBroker.annotationOf(test.getTestClass()) == null || !test.hasApplicationContext()) return;
+        test.getApplicationContext().getBean(BEAN, TestBroker.class).beforeClass(test.getTestClass());
+    }
+
+    @Override
     public void beforeTestMethod(TestContext test) {
         if (TestBroker.annotationOf(test.getTestClass()) == null) return;
         TestBroker broker = test.getApplicationContext().getBean(BEAN, TestBroker.class);
-        broker.beforeTest();
+        broker.beforeTest(test.getTestClass());
         test.setAttribute(BEAN, broker);
     }
 

@@ -24,11 +24,12 @@ final class WithoutContext
     @Override
     public void beforeAll(ExtensionContext context) {
         broker(context).ifPresent(TestBroker::offerToKafkaCondition);
+        broker(context).ifPresent(broker -> broker.beforeClass(context.getRequiredTestClass()));
     }
 
     @Override
     public void beforeEach(ExtensionContext context) {
-        broker(context).ifPresent(TestBroker::beforeTest);
+        broker(context).ifPresent(broker -> broker.beforeTest(context.getRequiredTestClass()));
     }
 
     @Override

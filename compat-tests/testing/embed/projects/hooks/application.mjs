@@ -1,0 +1,1 @@
+globalThis.addressAtSetup = process.env.KAFKA_BROKERS;

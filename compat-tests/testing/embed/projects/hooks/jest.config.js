@@ -1,0 +1,7 @@
+module.exports = {
+  preset: 'ottla/jest',
+  testMatch: ['**/jest*.test.js'],
+  maxConcurrency: 2,
+  transform: {},
+  globals: { ottla: { topics: ['orders'] } },
+};

@@ -1,0 +1,44 @@
+/**
+ * Finds the messages that `produce()` writes in a hook such as `beforeAll`. The reset before each
+ * test removes them, so a test that expects no reaction to them would always pass.
+ */
+import { SCHEMAS_TOPIC } from '../../base/ids';
+import { OperatorError } from '../../base/operator-error';
+
+export class SetupWrites {
+  /** The suite whose setup is running. A new broker is in the setup of the outermost one. */
+  #suite: string | undefined = '';
+  /** A topic to which the setup of each suite has produced. */
+  readonly #topicsBySuite = new Map<string, string>();
+
+  /** Begins the setup of a suite. Without a suite, it only ends the current setup. */
+  start(suite?: string): void {
+    // The entry is from an earlier suite with the same id, for example in the previous test file.
+    if (suite !== undefined && suite !== this.#suite) this.#topicsBySuite.delete(suite);
+    this.#suite = suite;
+  }
+
+  onProduced(topic: string): void {
+    // A reset keeps the schemas.
+    if (this.#suite === undefined || topic === SCHEMAS_TOPIC) return;
+    this.#topicsBySuite.set(this.#suite, topic);
+  }
+
+  /** A setup that saves or removes its messages itself does not expect tests to find them. */
+  onSnapshotOrReset(): void {
+    if (this.#suite !== undefined) this.#topicsBySuite.clear();
+  }
+
+  /** Ends the current setup, and throws OperatorError if that of one of `suites` has produced. */
+  check(suites: readonly string[], hook: string): void {
+    this.#suite = undefined;
+    const topic = suites.map((suite) => this.#topicsBySuite.get(suite)).find(Boolean);
+    if (topic === undefined) return;
+    throw new OperatorError(
+      `The reset before each test removes the messages that produce() wrote to ${topic} in a ` +
+        `setup that runs only once. Produce them in ${hook}. Or take a snapshot() at the end of ` +
+        `that setup, and restore() it in ${hook}. If the tests do not need the messages, call ` +
+        'reset() at the end of the setup.',
+    );
+  }
+}
