@@ -129,6 +129,18 @@ export const METHODS = {
     hasOptions: false,
     hasTimeout: false,
   },
+  startSetup: {
+    declaredIn: 'HelperCalls',
+    parameters: ['suite'],
+    hasOptions: false,
+    hasTimeout: false,
+  },
+  checkSetup: {
+    declaredIn: 'HelperCalls',
+    parameters: ['suites', 'hook'],
+    hasOptions: false,
+    hasTimeout: false,
+  },
   prepareAssertion: {
     declaredIn: 'HelperCalls',
     parameters: ['call'],
