@@ -301,7 +301,8 @@ describe('checkGuarantee with a sink', () => {
     const hooks = installTestChecks();
     const blocked = deferred<Table>();
     const resumed = deferred();
-    hooks.beforeEach();
+    const runningTest = { key: 'test', hasEnded: () => false };
+    hooks.beforeEach(runningTest);
     const verdict = verdictOn(correct, {
       async beforeInput(table) {
         if (table.fault !== 'block') return;
@@ -310,7 +311,7 @@ describe('checkGuarantee with a sink', () => {
       },
     });
     const table = await blocked.promise;
-    await hooks.afterEach();
+    await hooks.afterEach(runningTest);
     expect(table.fault).toBeUndefined();
     resumed.resolve();
     expect(await verdict).toMatch('is not running');
