@@ -3,21 +3,26 @@ import { join } from 'node:path';
 import type * as Ottla from '../src/index';
 import { median } from './median';
 import type { EmbeddedCommand } from './options';
+import { type Cost, measureTestFiles, RUNNERS } from './test-files';
 
 type Embedded = Ottla.RunningBroker | Ottla.RunningCluster;
 
-/** In milliseconds. */
-interface Cost {
-  readonly wall: number;
-  readonly cpu: number;
-}
-
-/** Prints the first time, which each test file pays, and the median of the other times. */
-export async function measureEmbedded({ repetitions }: EmbeddedCommand): Promise<void> {
-  const { startBroker, startCluster }: typeof Ottla = require(join(process.cwd(), 'dist/index.js'));
+/** For embedded brokers, prints the first time in a process, and the median of the other times. */
+export async function measureEmbedded(command: EmbeddedCommand): Promise<void> {
+  const { repetitions, checkout, select } = command;
+  const { startBroker, startCluster }: typeof Ottla = require(join(checkout, 'dist/index.js'));
   const topics = ['t'];
-  await measure('one node', repetitions, () => startBroker({ topics }));
-  await measure('three nodes', repetitions, () => startCluster({ nodes: 3, topics }));
+  const brokers = [
+    { name: 'one node', start: () => startBroker({ topics }) },
+    { name: 'three nodes', start: () => startCluster({ nodes: 3, topics }) },
+  ];
+  const selected = select([...brokers, ...RUNNERS].map(({ name }) => name));
+  for (const { name, start } of brokers) {
+    if (selected.has(name)) await measure(name, repetitions, start);
+  }
+  for (const runner of RUNNERS) {
+    if (selected.has(runner.name)) measureTestFiles(runner, checkout, repetitions);
+  }
 }
 
 async function measure(

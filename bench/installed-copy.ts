@@ -4,14 +4,14 @@ import { join } from 'node:path';
 
 const ROOT = join(__dirname, '..');
 
-/** Returns the directory of the package. */
-export function installCopy(project: string): string {
+/** Copies the package from a built checkout, and returns the directory of the copy. */
+export function installCopy(project: string, checkout = ROOT): string {
   const path = join(project, 'node_modules/ottla');
   const filter = (source: string): boolean => !source.endsWith('.cache');
   for (const name of ['dist', 'package.json']) {
-    cpSync(join(ROOT, name), join(path, name), { recursive: true, filter });
+    cpSync(join(checkout, name), join(path, name), { recursive: true, filter });
   }
-  symlinkSync(join(ROOT, 'node_modules'), join(path, 'node_modules'), 'junction');
+  symlinkSync(join(checkout, 'node_modules'), join(path, 'node_modules'), 'junction');
   return path;
 }
 

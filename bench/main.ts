@@ -35,7 +35,6 @@ import { measureSpring } from './spring';
 import { startAndMeasure } from './start';
 import { measureStorage } from './storage';
 import { KAFKA, OTTLA, type Target, type TargetKind } from './targets';
-import { measureTestFiles } from './test-files';
 import { withTls } from './tls';
 import { measureValidation } from './validation';
 import { formatWarmUp, warmUp } from './warm-up';
@@ -72,8 +71,7 @@ async function main(): Promise<void> {
       return measureRegistry(command);
     case 'starts':
       await measureFirstStarts(command.repetitions);
-      await measurePackageStarts(command.repetitions);
-      return measureTestFiles(command.repetitions);
+      return measurePackageStarts(command.repetitions);
     case 'spring':
       return measureSpring(command.repetitions);
     case 'failover':

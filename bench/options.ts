@@ -1,4 +1,5 @@
 /** The command line options of `npm run bench`. */
+import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { numberOf, oneOf } from '../compat-tests/support/command-line';
 import { OperatorError } from '../src/base/operator-error';
@@ -14,7 +15,7 @@ npm run bench -- --failover [--fault kill|stop|freeze] [--times 30] [--profile F
 npm run bench -- --curves [--repetitions 3] [--only NAME] [--max-warm-up 300]
 npm run bench -- --batch-sizes [--repetitions 5] [--only none|lz4|snappy|zstd|gzip …]
 npm run bench -- --groups [--against kafka] [--repetitions 5] [--only TEXT …] [--max-warm-up 300]
-npm run bench -- --embedded [--repetitions 20]
+npm run bench -- --embedded [--repetitions 5] [--only TEXT …] [--checkout DIR]
 npm run bench -- --soak [--only TEXT …]
 npm run bench -- --registry [--repetitions 20]
 npm run bench -- --starts [--repetitions 5]
@@ -34,10 +35,11 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
   --whole-fuzzer adds a row for each of the fuzzer's requests, not only of the costliest
   --curves       measures how ottla and Kafka scale, and draws charts
   --batch-sizes  whether ottla's throughput drops from one batch size to the next
-  --embedded     how long one embedded node and three take to start and to stop
+  --embedded     how long embedded brokers take to start and to stop, and what ottla adds to a test file
+  --checkout     measures another checkout of ottla, which must be built
   --soak         whether the CPU time of a repeated cycle or the heap grows with a broker's age
   --registry     what the schema registry adds to a start, and how fast it is with 10,000 schemas
-  --starts       the first start next to that of Node.js, and its cost for each file in Jest and Vitest
+  --starts       the first start next to that of Node.js
   --spring       a Spring Boot test with @EmbeddedOttla and with @EmbeddedKafka: time and memory
   --storage      restart and stop with many partitions and with a log of 100 GiB; the cost of --durable
   --groups       how consumer groups scale with their members and partitions
@@ -139,10 +141,19 @@ export interface StartsCommand {
   readonly repetitions: number;
 }
 
-export interface EmbeddedCommand {
-  readonly measures: 'embedded' | 'registry';
+export interface RegistryCommand {
+  readonly measures: 'registry';
   /** The number of repetitions after the first time, which is printed separately. */
   readonly repetitions: number;
+}
+
+export interface EmbeddedCommand {
+  readonly measures: 'embedded';
+  /** The number of repetitions after the first time. */
+  readonly repetitions: number;
+  readonly select: Selection;
+  /** The directory whose `dist/` is measured. */
+  readonly checkout: string;
 }
 
 export interface StorageCommand {
@@ -158,6 +169,7 @@ type Command =
   | CurvesCommand
   | StorageCommand
   | EmbeddedCommand
+  | RegistryCommand
   | StartsCommand
   | FailoverCommand
   | FloorCommand
@@ -176,7 +188,8 @@ export function parseOptions(args: readonly string[]): Command | undefined {
   if (args.includes('--curves')) return curvesCommand(args);
   if (args.includes('--batch-sizes')) return batchSizesCommand(args);
   if (args.includes('--starts') || args.includes('--spring')) return startsCommand(args);
-  if (args.includes('--embedded') || args.includes('--registry')) return embeddedCommand(args);
+  if (args.includes('--embedded')) return embeddedCommand(args);
+  if (args.includes('--registry')) return registryCommand(args);
   return args.includes('--failover') ? failoverCommand(args) : rowsCommand(args);
 }
 
@@ -248,12 +261,25 @@ function embeddedCommand(args: readonly string[]): EmbeddedCommand {
     args: [...args],
     options: {
       embedded: { type: 'boolean' },
-      registry: { type: 'boolean' },
-      repetitions: { type: 'string', default: '20' },
+      repetitions: { type: 'string', default: '5' },
+      only: ONLY,
+      checkout: { type: 'string', default: '.' },
     },
   });
-  const measures = values.registry ? 'registry' : 'embedded';
-  return { measures, repetitions: countOf('repetitions', values.repetitions) };
+  return {
+    measures: 'embedded',
+    repetitions: countOf('repetitions', values.repetitions),
+    select: selectionOf(values.only),
+    checkout: resolve(values.checkout),
+  };
+}
+
+function registryCommand(args: readonly string[]): RegistryCommand {
+  const { values } = parseArgs({
+    args: [...args],
+    options: { registry: { type: 'boolean' }, repetitions: { type: 'string', default: '20' } },
+  });
+  return { measures: 'registry', repetitions: countOf('repetitions', values.repetitions) };
 }
 
 function startsCommand(args: readonly string[]): StartsCommand {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type * as Ottla from '../src/index';
 import { median } from './median';
-import type { EmbeddedCommand } from './options';
+import type { RegistryCommand } from './options';
 
 const LIBRARY = join(process.cwd(), 'dist/index.js');
 const SCHEMAS = 10_000;
@@ -18,7 +18,7 @@ const agent = new http.Agent({ keepAlive: true });
 const print = (name: string, text: string) => process.stdout.write(`${name.padEnd(46)}${text}\n`);
 const shown = (ms: number): string => `${ms.toFixed(ms < 10 ? 2 : 0)} ms`;
 
-export async function measureRegistry({ repetitions }: EmbeddedCommand): Promise<void> {
+export async function measureRegistry({ repetitions }: RegistryCommand): Promise<void> {
   const rounds = Array.from({ length: repetitions }, () => [false, true].map(startInNewProcess));
   for (const [at, name] of ['without the registry', 'with the registry'].entries()) {
     print(`startBroker() ${name}`, shown(median(rounds.map((round) => round[at] ?? 0))));
