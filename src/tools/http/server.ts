@@ -34,6 +34,8 @@ const MAX_HEADERS = 100;
 const MAX_QUERY_PARAMETERS = 100;
 /** The search for a similar route compares only this much of an unknown path. */
 const MAX_COMPARED_PATH_LENGTH = 100;
+/** Marks a parameter or a wildcard in the path of a route. */
+const PATH_PARAMETER = /[:*]/;
 
 export interface HttpServerOptions
   extends Partial<Pick<ConnectionOptions, 'maxConnections' | 'maxHeldBytes'>> {
@@ -215,6 +217,12 @@ async function dispatch(
 }
 
 function findRoute(mount: RoutedMount, method: string, path: string): RouteMatch {
+  // Loading the router takes as long as starting Node.js, and the control port never needs it.
+  const exactRoute = mount.routes.find(
+    (route) => route.method === method && mount.prefix + route.path === path,
+  );
+  if (exactRoute && !PATH_PARAMETER.test(path)) return { handler: exactRoute, params: {} };
+
   mount.router ??= buildRouter(mount);
   // The cast is safe, because an unknown method just matches no route.
   const match = mount.router.find(method as Route['method'], path);

@@ -58,6 +58,10 @@ test('a route gets the decoded parts of its path, and the body', async () => {
   ]);
 });
 
+test('a path that looks like the pattern of its route still yields the parameter', async () => {
+  expect(await send('/api/topics/:name')).toEqual([200, { name: ':name', body: '' }]);
+});
+
 test('each mount has its own guards, which also hide its routes', async () => {
   const anonymous = { headers: {} };
   expect(await send('/health', anonymous)).toEqual([200, { body: '' }]);
