@@ -80,7 +80,7 @@ const alsoAllowed = {
   'testing/runners': [
     'index',
     'platform/process/child-isolation',
-    'testing/(plumbing|wait-timeout|control/api|options/(exec-context|types))',
+    'testing/(plumbing|wait-timeout|control/(api|client)|options/(exec-context|types))',
   ],
   'cli/shared': ['broker/node'],
   'testing/embed': ['tools/registry/port', 'testing/runners/broker-command'],

@@ -13,7 +13,7 @@ const {
 } = require('node:fs');
 const { basename, dirname, join, resolve } = require('node:path');
 const { consoleFiles } = require('./build-console');
-const { splitBundles } = require('./split-bundle');
+const { BYPASS_MOCKS, splitBundles } = require('./split-bundle');
 
 const root = resolve(__dirname, '..');
 const dir = join(root, 'dist');
@@ -49,6 +49,24 @@ const COPIES = {
   'compress-utils-notices.txt': 'compress-utils/THIRD_PARTY_NOTICES.md',
   'jose-license.txt': 'jose/LICENSE.md',
   'unbash-license.txt': 'unbash/LICENSE',
+};
+
+const DEFINE_REQUIRE = `import { createRequire } from 'node:module';
+const require = createRequire(import.meta.url);`;
+/**
+ * Lets an ES module load our CommonJS files with `require`. For an `import`, Node.js scans the file
+ * for its exports. In a worker of Vitest, that takes twice the CPU time of starting Node.js.
+ */
+const requireCommonJs = {
+  name: 'require CommonJS',
+  setup(plugin) {
+    plugin.onResolve({ filter: /^\..*\.js$/ }, ({ path, kind }) =>
+      kind === 'require-call' ? { path, external: true } : { path, namespace: 'commonjs' },
+    );
+    plugin.onLoad({ filter: /./, namespace: 'commonjs' }, ({ path }) => ({
+      contents: `module.exports = require('${path}');`,
+    }));
+  },
 };
 
 const hashOf = (text) => createHash('sha256').update(text).digest('hex');
@@ -99,7 +117,14 @@ async function main() {
       external: ['./command.js', './library.js'],
     }),
     consoleFiles(root, consoleDir),
-    // The integrations of test runners are not bundled, so they all load the same dist/index.js.
+    // Every test file loads the client, so it is separate from the library, which has the broker.
+    filesOf({
+      ...bundled,
+      entryPoints: ['src/testing/control/client.ts'],
+      outbase: 'src',
+      banner: { js: `'use strict'; ${BYPASS_MOCKS}` },
+    }),
+    // The integrations of test runners are not bundled, so that they share their modules.
     filesOf({
       ...common,
       entryPoints: [
@@ -120,6 +145,10 @@ async function main() {
       outbase: 'src',
       format: 'esm',
       outExtension: { '.js': '.mjs' },
+      bundle: true,
+      external: ['vitest', '*.mjs'],
+      plugins: [requireCommonJs],
+      banner: { js: DEFINE_REQUIRE },
     }),
   ]);
   const copies = Object.entries(COPIES).map(([name, source]) => ({

@@ -205,4 +205,4 @@ function divide(inputs, entry) {
   return { partOf, exposed: new Set(across.map(({ path }) => path)), lazyParts };
 }
 
-module.exports = { splitBundles };
+module.exports = { BYPASS_MOCKS, splitBundles };

@@ -22,7 +22,6 @@ import {
 import { stringifySchema } from '../helpers/encoding';
 import { stringifyExactly } from '../helpers/exact-json';
 import { createFaultHandle, createHoldHandle } from '../helpers/fault-handle';
-import { checkFilter, parseWaitForIdleArguments } from '../helpers/filters';
 import type { TestHelpers } from '../helpers/types';
 import { TimeoutError } from '../helpers/wait';
 import { METHODS } from '../method-table';
@@ -131,7 +130,7 @@ function createRemoteMethods(
     // The broker cannot check this: JSON drops a mistyped field whose value is undefined, and the
     // filter would then match everything.
     if (method === 'requests' || method === 'inject' || method === 'hold') {
-      checkFilter(method, fields);
+      loadFilters().checkFilter(method, fields);
     }
     const usesWaitTimeout = METHODS[method].hasTimeout && !LONG_WAIT_METHODS.includes(method);
     if (usesWaitTimeout && fields.timeout === undefined) fields.timeout = waitTimeoutMs;
@@ -156,12 +155,17 @@ function createRemoteMethods(
     registerSchema: async (subject, schema, options) =>
       await helpers.registerSchema(subject, stringifySchema(schema), options),
     waitForIdle: async (...args: unknown[]) =>
-      await helpers.waitForIdle(parseWaitForIdleArguments(args)),
+      await helpers.waitForIdle(loadFilters().parseWaitForIdleArguments(args)),
     inject: (fault) => createFaultHandle(helpers.inject(fault), allMethods),
     hold: (filter) => createHoldHandle(helpers.hold(filter), allMethods),
     checkGuarantee: (options) => checkGuarantee(plumbing, options),
     [PLUMBING]: plumbing,
   };
+}
+
+/** This module defines all of Kafka's APIs, which would double the time to load the client. */
+function loadFilters(): typeof import('../helpers/filters') {
+  return require('../helpers/filters');
 }
 
 function toPublicName(method: MethodName): string {

@@ -2,13 +2,9 @@
  * Keeps the broker of the current test file, and prepares it for each test. The integrations of
  * Jest, Vitest and node:test all use it.
  */
-import {
-  connectBroker,
-  type RemoteBroker,
-  type ResetOptions,
-  type RunnerOptions,
-} from '../../index';
+import type { RemoteBroker, ResetOptions, RunnerOptions } from '../../index';
 import type { ReadyLine } from '../control/api';
+import { connect } from '../control/client';
 import { PLUMBING } from '../plumbing';
 import { type RunnerTest, RunningTests } from './running-tests';
 import { requireAwait, requireRedelivery } from './test-checks';
@@ -50,7 +46,7 @@ const globals = globalThis as { [CURRENT_BROKER]?: RemoteBroker };
 /** Connects to the broker of the `ottla start --test` that has printed this line. */
 export function connectToCommand(readyLine: ReadyLine): Promise<RemoteBroker> {
   const { controlUrl, controlToken, waitTimeout } = readyLine;
-  return connectBroker(controlUrl, { token: controlToken, waitTimeout });
+  return connect(controlUrl, { token: controlToken, waitTimeout });
 }
 
 /** Returns the broker of this test file, or undefined before `installBroker`. */

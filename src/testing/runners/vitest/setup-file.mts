@@ -4,7 +4,8 @@
  */
 import type { RunnerTestCase, RunnerTestSuite } from 'vitest';
 import * as vitest from 'vitest';
-import { connectBroker, type RemoteBroker } from '../../../index.js';
+import type { RemoteBroker } from '../../../index.js';
+import { connect } from '../../control/client.js';
 import type { RunnerTest } from '../running-tests.js';
 import { FILE_SUITE, installBroker, RESET_TIMEOUT_MS, TestPreparer } from '../test-broker.js';
 import { installTestChecks } from '../test-checks.js';
@@ -69,5 +70,5 @@ function connectOrStartBroker(): Promise<RemoteBroker> {
   const sharedBroker = options.shared ? inject('ottla') : undefined;
   if (sharedBroker === undefined) return provideBroker(options, inject('ottlaRun'));
   const { env, waitTimeout } = sharedBroker;
-  return connectBroker(env.OTTLA_URL, { token: env.OTTLA_TOKEN, waitTimeout });
+  return connect(env.OTTLA_URL, { token: env.OTTLA_TOKEN, waitTimeout });
 }
