@@ -3,14 +3,28 @@
  * the code behind a method is loaded on its first call, and does not slow down the broker's start.
  */
 import { keepProcessAlive } from '../platform/clock/keep-alive';
+import { getObserver } from '../tools/observer/observer';
 import type { TestCluster } from './cluster';
 import { callMethod, createMethods, type Dispatch } from './declarations';
 import type { DeliveryHelpers } from './delivery/types';
+import { checkFields, MILLISECONDS, rule } from './helpers/arguments';
 import { createFaultHandle, createHoldHandle } from './helpers/fault-handle';
 import type { HelperSettings, LocalHelpers } from './helpers/local-helpers';
 import type { TestHelpers } from './helpers/types';
 import { PLUMBING, type Plumbing, type WithPlumbing } from './plumbing';
 import type { StateHelpers } from './state/types';
+
+const RESET_OPTIONS = {
+  deleteTopics: rule(
+    "true, false or 'new'",
+    (value) => value === 'new' || typeof value === 'boolean',
+  ),
+  deleteSubjects: rule(
+    "true, false or 'own'",
+    (value) => value === 'own' || typeof value === 'boolean',
+  ),
+  quietPeriod: MILLISECONDS,
+};
 
 /** Owns the implementations of a cluster's helpers, and creates each one when it is needed. */
 export class LazyHelpers {
@@ -54,6 +68,10 @@ export class LazyHelpers {
       ...createMethods('DeliveryCalls', callDelivery),
       // The presets call this after each test. If nothing is loaded, there is no fault to check.
       checkFaults: async (id) => this.#localHelpers?.checkFaults(id),
+      // This notes the topics and records that were added since the start.
+      startTest: async () => {
+        if (!this.#isUnused()) await callLocal('startTest', []);
+      },
     };
     const allMethods = { ...testHelpers, ...plumbing };
 
@@ -61,6 +79,10 @@ export class LazyHelpers {
       ...testHelpers,
       ...createMethods('DeliveryHelpers', callDelivery),
       ...createMethods('StateHelpers', callState),
+      reset: async (options = {}) => {
+        checkFields('reset', 'options', options, RESET_OPTIONS);
+        if (!this.#isUnused()) await this.#loadState().reset(options);
+      },
       inject: (fault) => createFaultHandle(this.load().inject(fault), allMethods),
       hold: (filter) => createHoldHandle(this.load().hold(filter), allMethods),
       checkGuarantee(check) {
@@ -76,6 +98,25 @@ export class LazyHelpers {
   /** Drops the owner of the snapshots, because the test may still refer to the broker object. */
   releaseSnapshots(): void {
     this.#stateHelpers = undefined;
+  }
+
+  /**
+   * Whether the broker is certainly as it was at the start. The presets reset it also for tests
+   * that never use Kafka, and loading the code for that costs more than starting Node.js.
+   */
+  #isUnused(): boolean {
+    const { nodes, memory, hasOutage, registryUrl, initialMetadata } = this.cluster;
+    const [node] = nodes;
+    if (nodes.length > 1 || node?.broker === undefined || hasOutage) return false;
+    // A data directory can have data from the start, and HTTP requests need no Kafka connection.
+    if (memory === undefined || node.httpUrl !== undefined || registryUrl !== undefined)
+      return false;
+
+    const { quorum, services } = node.broker;
+    // `createTopics()` and `restart()` load no helpers, but they write metadata.
+    const hasNewMetadata = quorum.metadata.image.offset !== initialMetadata.image.offset;
+    const hasHelpers = this.#localHelpers !== undefined;
+    return !hasHelpers && !hasNewMetadata && !getObserver(services).hasSeenConnection;
   }
 
   #loadState(): StateHelpers {

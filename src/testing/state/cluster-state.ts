@@ -10,7 +10,7 @@ import { sum } from '../../base/sum';
 import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import { printWarning } from '../../platform/process/host-process';
 import type { TestCluster } from '../cluster';
-import { BOOLEAN, checkFields, MILLISECONDS, rule } from '../helpers/arguments';
+import { BOOLEAN, checkFields } from '../helpers/arguments';
 import type { IdleWaits } from '../idle/idle-waits';
 import { advanceTime, parseDuration } from './advance-time';
 import {
@@ -38,17 +38,6 @@ const TURNS_TO_CLOSE = 4;
 const MAX_FETCH_WAIT_MS = 600;
 const POLL_INTERVAL_MS = 1;
 const SNAPSHOT_ID_BYTES = 8;
-const RESET_OPTIONS = {
-  deleteTopics: rule(
-    "true, false or 'new'",
-    (value) => value === 'new' || typeof value === 'boolean',
-  ),
-  deleteSubjects: rule(
-    "true, false or 'own'",
-    (value) => value === 'own' || typeof value === 'boolean',
-  ),
-  quietPeriod: MILLISECONDS,
-};
 
 interface RestorePlan {
   /** A reset has no snapshot, and restores the initial state. */
@@ -76,8 +65,8 @@ export class ClusterState implements StateHelpers {
     this.#snapshots = new SnapshotStore(cluster.memory);
   }
 
+  /** `LazyHelpers` has validated the options, and calls this only for a broker that was used. */
   async reset(options: ResetOptions = {}): Promise<void> {
-    checkFields('reset', 'options', options, RESET_OPTIONS);
     const { ownRegistry, registryUrl, traffic } = this.cluster;
     if (options.deleteSubjects === true && ownRegistry === undefined && registryUrl !== undefined) {
       throw new ArgumentError(

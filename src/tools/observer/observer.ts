@@ -68,6 +68,8 @@ export class Observer implements ClientObserver {
   readonly autoCreatedTopics = new BoundedMap<string, string>(MAX_AUTO_CREATED_TOPICS);
   /** The topics that were most recently deleted. They may exist again. */
   readonly deletedTopics = new BoundedMap<string, true>(MAX_DELETED_TOPICS);
+  /** Whether this instance of the node has ever accepted a connection. */
+  hasSeenConnection = false;
   /** Undefined until a client first commits or fetches offsets. */
   commits: CommitHistory | undefined;
   /** `reset` calls this, so that the console can clear its own history. */
@@ -109,6 +111,7 @@ export class Observer implements ClientObserver {
   }
 
   onOpened(session: Session): void {
+    this.hasSeenConnection = true;
     const openedMs = this.node.clock.wallMs();
     this.sessions.set(session, openedMs);
     this.#requestLog?.onOpened(session, openedMs);
