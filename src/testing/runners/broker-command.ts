@@ -28,6 +28,15 @@ export interface TestRun {
   readonly runner: 'jest' | 'vitest' | 'node:test';
   /** All workers of a run have the same id, by which they find a shared broker. */
   readonly id: string;
+  /** The port on which the main process lends brokers to the workers (`broker-pool.ts`). */
+  readonly poolPort?: number;
+}
+
+/** The broker for the next test file. */
+export interface ProvidedCommand {
+  readonly readyLine: ReadyLine;
+  /** Whether an earlier file has used it. */
+  readonly isReused: boolean;
 }
 
 /** A started `ottla start --test`. */
@@ -55,7 +64,7 @@ const commands = new Map<string, BrokerCommand>();
 export async function ensureCommand(
   options: RunnerOptions,
   run: TestRun,
-): Promise<{ readyLine: ReadyLine; isReused: boolean }> {
+): Promise<ProvidedCommand> {
   const key = stringifyOptions(options);
   const cachedCommand = commands.get(key);
   if (cachedCommand !== undefined && isRunning(cachedCommand)) {
@@ -80,8 +89,12 @@ export async function stopCommands(): Promise<void> {
 }
 
 /** Starts the command of a test runner, which combines the options with those of `ottla exec`. */
-export function startCommand(options: RunnerOptions, run: TestRun): Promise<BrokerCommand> {
-  return spawnCommand(CLI_SCRIPT, buildFlags(options, run), options);
+export function startCommand(
+  options: RunnerOptions,
+  run: TestRun,
+  env?: NodeJS.ProcessEnv,
+): Promise<BrokerCommand> {
+  return spawnCommand(CLI_SCRIPT, buildFlags(options, run), options, env);
 }
 
 /**
@@ -93,9 +106,10 @@ export async function spawnCommand(
   script: string,
   flags: readonly string[],
   options: RunnerOptions,
+  env = childEnvironment(),
 ): Promise<BrokerCommand> {
   const child = spawn(process.execPath, [script, 'start', '--test', ...flags], {
-    env: buildEnvironment(options),
+    env: { ...env, ...buildEnvironment(options) },
     // The child shares our standard error. A pipe would fill up while this process is blocked.
     stdio: ['pipe', 'pipe', 'inherit'],
   });
@@ -133,16 +147,21 @@ function buildEnvironment(options: RunnerOptions): NodeJS.ProcessEnv {
   // The log goes straight to the terminal, and many tests cause warnings on purpose.
   const defaults = options.logFile === undefined ? { logLevel: 'error' } : {};
   return {
-    ...childEnvironment(),
     OTTLA_OPTIONS: stringifyOptions(options),
     OTTLA_DEFAULT_OPTIONS: JSON.stringify(defaults),
   };
 }
 
 /** Resolves with undefined if the stream ends without a line. */
-async function readFirstLine(input: Readable): Promise<string | undefined> {
-  for await (const line of createInterface({ input })) return line;
-  return undefined;
+export async function readFirstLine(input: Readable): Promise<string | undefined> {
+  const lines = createInterface({ input });
+  try {
+    for await (const line of lines) return line;
+    return undefined;
+  } finally {
+    // An open interface would throw the later errors of its input.
+    lines.close();
+  }
 }
 
 /**
@@ -159,7 +178,7 @@ function stringifyOptions(options: RunnerOptions): string {
   });
 }
 
-function isRunning({ child }: BrokerCommand): boolean {
+export function isRunning({ child }: BrokerCommand): boolean {
   return child.exitCode === null && child.signalCode === null;
 }
 

@@ -10,13 +10,16 @@ import { connectToCommand, FILE_SUITE } from './test-broker';
 const realProcess: NodeJS.Process = runInThisContext('process');
 const realRequire = realProcess.getBuiltinModule('node:module').createRequire(__filename);
 const commands: typeof import('./broker-command') = realRequire('./broker-command');
+const pool: typeof import('./broker-pool') = realRequire('./broker-pool');
 
 /**
  * Starts a broker for the next test file, or reuses that of the previous file. A reset first
  * removes what that file has left, unless the broker is shared or keeps its data in a `dataDir`.
  */
 export async function provideBroker(options: RunnerOptions, run: TestRun): Promise<RemoteBroker> {
-  const { readyLine, isReused } = await commands.ensureCommand(options, run);
+  const { readyLine, isReused } = await (run.poolPort === undefined
+    ? commands.ensureCommand(options, run)
+    : pool.borrowCommand(run.poolPort, run.id));
   const broker = await connectToCommand(readyLine);
   const keepsData = options.shared || (options.dataDir !== undefined && !options.resetBeforeEach);
   if (isReused && !keepsData) {
