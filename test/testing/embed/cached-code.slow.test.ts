@@ -166,6 +166,13 @@ describe('a startup without any fsync', () => {
   });
 });
 
+test('`ottla exec` fills the caches for the brokers of test runners', () => {
+  const args = [join(dist, 'ottla.js'), 'exec', '--', process.execPath, '-e', '0'];
+  expect(spawnSync(process.execPath, args).status).toBe(0);
+  const { scripts } = startCommand(['start', '--test']);
+  expect(scripts).toMatchObject({ 'command.js': true, 'command.test-broker.js': true });
+});
+
 test('a lazy part refuses to work with the main file of another build', () => {
   const register = require(join(dist, 'library.group.js'));
   expect(() => register({}, undefined, 'another hash')).toThrow('while it was running');
