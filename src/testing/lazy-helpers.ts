@@ -7,13 +7,15 @@ import { getObserver } from '../tools/observer/observer';
 import type { TestCluster } from './cluster';
 import { callMethod, createMethods, type Dispatch } from './declarations';
 import type { DeliveryHelpers } from './delivery/types';
-import { checkFields, MILLISECONDS, rule } from './helpers/arguments';
+import { check, checkFields, MILLISECONDS, NAME, rule } from './helpers/arguments';
 import { createFaultHandle, createHoldHandle } from './helpers/fault-handle';
 import type { HelperSettings, LocalHelpers } from './helpers/local-helpers';
 import type { TestHelpers } from './helpers/types';
 import { PLUMBING, type Plumbing, type WithPlumbing } from './plumbing';
 import type { StateHelpers } from './state/types';
 
+const SUITE = rule('a string', (value) => typeof value === 'string');
+const SUITES = rule('an array', Array.isArray);
 const RESET_OPTIONS = {
   deleteTopics: rule(
     "true, false or 'new'",
@@ -62,14 +64,25 @@ export class LazyHelpers {
     // `ClusterState` keeps the process alive by itself.
     const callState: Dispatch = (method, args) => callMethod(this.#loadState(), method, args);
 
+    const { setupWrites } = this.cluster.traffic;
     const testHelpers = createMethods('TestHelpers', callLocal);
     const plumbing: Plumbing = {
       ...createMethods('HelperCalls', callLocal),
       ...createMethods('DeliveryCalls', callDelivery),
       // The presets call this after each test. If nothing is loaded, there is no fault to check.
       checkFaults: async (id) => this.#localHelpers?.checkFaults(id),
-      // This notes the topics and records that were added since the start.
+      async startSetup(suite) {
+        if (suite !== undefined) check('startSetup', 'suite', suite, SUITE);
+        setupWrites.start(suite);
+      },
+      async checkSetup(suites, hook) {
+        check('checkSetup', 'suites', suites, SUITES);
+        check('checkSetup', 'hook', hook, NAME);
+        setupWrites.check(suites, hook);
+      },
       startTest: async () => {
+        setupWrites.start();
+        // The helpers note the topics and records that were added since the start.
         if (!this.#isUnused()) await callLocal('startTest', []);
       },
     };

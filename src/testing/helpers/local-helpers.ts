@@ -82,8 +82,6 @@ import { waitForMessages } from './wait-for-messages';
 
 const FAULT_ID = integer(1);
 const METADATA_API = rule('Metadata', (value) => value === 'Metadata');
-const SUITE = rule('a string', (value) => typeof value === 'string');
-const SUITES = rule('an array', Array.isArray);
 const MOVE_OPTIONS = { to: integer(0), ...WAIT_OPTIONS };
 const MOVE_COORDINATOR_OPTIONS = { group: NAME, transactionalId: NAME, ...MOVE_OPTIONS };
 const NO_REGISTRY =
@@ -100,9 +98,11 @@ export interface HelperSettings {
 
 /** The omitted helpers have simpler types here: no overloads, and a fault id for a handle. */
 type PlainHelpers = Omit<TestHelpers, 'messages' | 'waitForMessages' | 'expectMessages' | 'inject'>;
+/** `LazyHelpers` has the omitted calls, which every test makes. */
+type LoadedCalls = Omit<HelperCalls, 'startSetup' | 'checkSetup'>;
 
 /** The helpers of one broker or cluster. `LazyHelpers` creates them on the first call. */
-export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
+export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
   readonly clock: Clock;
   readonly waitTimeout: number;
   readonly idle: IdleWaits;
@@ -329,22 +329,10 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     );
   }
 
-  async startSetup(suite?: string) {
-    if (suite !== undefined) check('startSetup', 'suite', suite, SUITE);
-    this.cluster.traffic.setupWrites.start(suite);
-  }
-
-  async checkSetup(suites: readonly string[], hook: string) {
-    check('checkSetup', 'suites', suites, SUITES);
-    check('checkSetup', 'hook', hook, NAME);
-    this.cluster.traffic.setupWrites.check(suites, hook);
-  }
-
   async startTest() {
     const { traffic, runningBrokers, leftoverTopics } = this.cluster;
     this.#delivery?.onNextTest();
     traffic.onNextTest();
-    traffic.setupWrites.start();
     // During an outage, we cannot tell which topics exist.
     if (runningBrokers.length === 0) return;
 
