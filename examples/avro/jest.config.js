@@ -4,7 +4,6 @@ module.exports = {
     ottla: {
       registry: true,
       topics: ['orders', 'invoices'],
-      groups: ['billing'],
     },
   },
 };

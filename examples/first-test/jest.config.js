@@ -1,2 +1,2 @@
-const ottla = { topics: ['orders', 'invoices'], groups: ['billing'] };
+const ottla = { topics: ['orders', 'invoices'] };
 module.exports = { preset: 'ottla/jest', globals: { ottla } };

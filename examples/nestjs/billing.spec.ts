@@ -9,6 +9,7 @@ beforeAll(async () => {
   const module = await Test.createTestingModule({ imports: [BillingModule] }).compile();
   app = module.createNestMicroservice(kafka);
   await app.listen();
+  await broker.waitForGroup('billing-server'); // NestJS appends `-server` to the group id.
 });
 afterAll(() => app.close());
 

@@ -1,7 +1,6 @@
 const ottla = {
   nodes: 3,
   topics: ['orders:3', 'invoices:3'],
-  groups: ['billing'],
   settings: { 'auto.create.topics.enable': false, 'compression.type': 'lz4' },
   users: ['billing', 'shop'],
   acls: ['billing read topic orders', 'billing write topic invoices', 'billing read group billing'],

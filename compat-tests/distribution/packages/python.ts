@@ -69,7 +69,7 @@ const guidesWithService: Case = {
   run: () =>
     inProject('examples/pytest', async (project) => {
       addGuideTests('test_service.py', project.dir);
-      const options = ['-o', 'ottla_groups=billing', '-o', 'ottla_wait_timeout=60'];
+      const options = ['-o', 'ottla_wait_timeout=60'];
       const pytest = ['-m', 'pytest', ...options, 'test_service.py'];
       match((await project.runOrThrow(await python(), pytest)).stdout, /4 passed/);
     }),

@@ -80,7 +80,7 @@ async function checkRebalanceInHandler({ broker, orders }: Fixture): Promise<voi
   await rejoin.release();
   await orders.place({ kind: 'invalid' });
   await rejects(broker.expectMessages('dead-letters', 0, LONG_TIMEOUT), /but found 1:/);
-  await broker.waitForIdle(GROUP, LONG_TIMEOUT);
+  await broker.waitForIdle(LONG_TIMEOUT);
 }
 
 /** A service that starts inside a test must get the orders from before its start. */
@@ -99,7 +99,7 @@ async function checkRejectedWrite({ broker, orders }: Fixture): Promise<void> {
   await broker.inject({ api: 'Produce', topic: 'audit', error: 'TOPIC_AUTHORIZATION_FAILED' });
   const id = await orders.place({ auditMs: 0 });
   await broker.waitForMessages('invoices', 1, { where: { value: { id } } });
-  await rejects(broker.waitForIdle(GROUP, { timeout: 2000 }), /has not committed orders-/);
+  await rejects(broker.waitForIdle({ timeout: 2000 }), /has not committed orders-/);
 }
 
 async function withFixture<T>(

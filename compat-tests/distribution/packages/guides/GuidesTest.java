@@ -9,7 +9,7 @@ import org.junit.jupiter.api.*;
 import shop.Billing;
 
 /** Runs the guides' recipes with the service of examples/junit. */
-@OttlaTest(topics = {"orders", "invoices", "dead-letters"}, groups = "billing")
+@OttlaTest(topics = {"orders", "invoices", "dead-letters"})
 class GuidesTest {
     static Ottla kafka;
     static Billing billing;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.ottla.*;
 import org.junit.jupiter.api.*;
 
-@OttlaTest(topics = {"orders:2", "invoices"}, groups = "billing")
+@OttlaTest(topics = {"orders:2", "invoices"})
 class BillingTest {
     record Bill(long id, int cents) {}
 

@@ -12,7 +12,7 @@ public class OttlaResource implements QuarkusTestResourceLifecycleManager {
 
     @Override
     public Map<String, String> start() {
-        kafka = Ottla.builder().topics("orders", "invoices").groups("billing").startFor("quarkus");
+        kafka = Ottla.builder().topics("orders", "invoices").startFor("quarkus");
         var properties = new HashMap<String, String>();
         kafka.clientProperties().forEach((name, value) -> properties.put("kafka." + name, value.toString()));
         return properties;

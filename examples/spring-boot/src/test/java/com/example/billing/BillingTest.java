@@ -12,7 +12,7 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 
 @SpringBootTest
-@EmbeddedOttla(topics = {"orders", "invoices", "dead-letters"}, groups = "billing", resetBeforeEach = true)
+@EmbeddedOttla(topics = {"orders", "invoices", "dead-letters"}, resetBeforeEach = true)
 class BillingTest {
     @Autowired Ottla kafka;
 
