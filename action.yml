@@ -10,7 +10,7 @@ inputs:
   topics:
     description: Topics to create, such as `orders:6, events`. The number is that of the partitions.
   groups:
-    description: The groups of your services, for which the helpers wait. `'[]'` turns the wait off.
+    description: The helpers wait only for these groups, in which `*` matches any characters. `'[]'` turns the wait off.
   settings:
     description: Settings of the broker, one `name=value` in each line.
   strict:

@@ -28,8 +28,8 @@ export interface Language {
   formatFault(fault: object): string;
   /** Refers to an option of a wait for idle, as in `the option ignoreGroups`. */
   formatIdleOption(helper: IdleHelper, option: string): string;
-  /** Returns the line of code that sets the option `groups`, for the user to copy. */
-  formatGroupsLine(helper: IdleHelper, groupIds: readonly string[]): string;
+  /** Formats the empty option `groups`, which turns a wait for idle off. */
+  formatNoGroups(helper: IdleHelper): string;
 }
 
 export const NODE: Language = {
@@ -39,7 +39,7 @@ export const NODE: Language = {
   formatDuration: (durationMs) => `${durationMs} ms`,
   formatFault: (fault) => JSON.stringify(fault),
   formatIdleOption: (_helper, option) => `the option ${option}`,
-  formatGroupsLine: (_helper, groupIds) => `groups: [${groupIds.map(toLiteral).join(', ')}]`,
+  formatNoGroups: () => 'groups: []',
 };
 
 /** Python takes the fields of these parameters as keyword arguments. */
@@ -62,11 +62,7 @@ const PYTHON: Language = {
     return `(${keywordArguments.join(', ')})`;
   },
   formatIdleOption: (_helper, option) => `the option ${toPythonName(option)}`,
-  formatGroupsLine(_helper, groupIds) {
-    const argument = `groups=[${groupIds.map(toLiteral).join(', ')}]`;
-    if (groupIds.length === 0) return argument;
-    return `${argument}  # or in pytest.ini: ottla_groups = ${groupIds.map(addEscapes).join(',')}`;
-  },
+  formatNoGroups: () => 'groups=[]',
 };
 
 const JAVA_OPTION_CLASSES = { waitForIdle: 'Idle', expectMessages: 'Where' };
@@ -79,12 +75,7 @@ const JAVA: Language = {
     const parameters = option === 'allowNoInput' ? '' : '...';
     return `new ${JAVA_OPTION_CLASSES[helper]}().${option}(${parameters})`;
   },
-  formatGroupsLine(helper, groupIds) {
-    const literals = groupIds.map((groupId) => JSON.stringify(groupId)).join(', ');
-    const call = `new ${JAVA_OPTION_CLASSES[helper]}().groups(${literals})`;
-    if (groupIds.length === 0) return call;
-    return `${call} // or in the annotation: groups = {${literals}}`;
-  },
+  formatNoGroups: (helper) => `new ${JAVA_OPTION_CLASSES[helper]}().groups()`,
 };
 
 /** The languages by the names with which callers choose them. */
@@ -118,12 +109,8 @@ export function describeCall(helper: string, ...args: (string | number)[]): Text
 }
 
 /** Puts a name in single quotes, with escapes that are valid in all three languages. */
-export function toLiteral(name: string): string {
-  return `'${addEscapes(name).replaceAll("'", "\\'")}'`;
-}
-
-function addEscapes(name: string): string {
-  return JSON.stringify(name).slice(1, -1);
+function toLiteral(name: string): string {
+  return `'${JSON.stringify(name).slice(1, -1).replaceAll("'", "\\'")}'`;
 }
 
 function toPythonName(name: string): string {

@@ -137,6 +137,20 @@ const underExecWithFile: Case = {
     }),
 };
 
+const withRetryTopics: Case = {
+  name: '@EmbeddedOttla waits for the groups of @RetryableTopic',
+  matrix: 'Spring Boot',
+  isLong: true,
+  run: () =>
+    inProject(EXAMPLE, async ({ dir, runOrThrow }) => {
+      const check = 'RetryCheck.java';
+      fs.cpSync(join(__dirname, 'spring', check), join(dir, CHECKS, check));
+      await useBuiltJar(dir);
+      const { stdout } = await runOrThrow('mvn', [...BATCH, '-Dtest=RetryCheck', 'test'], { env });
+      match(stdout, passed('2'));
+    }),
+};
+
 const withGradle: Case = {
   name: '@EmbeddedOttla works with Gradle',
   matrix: 'Spring Boot',
@@ -164,6 +178,7 @@ export const parts = [
     ].map(long),
     underExec,
     underExecWithFile,
+    withRetryTopics,
   ),
   part(missingGradle, withGradle),
 ];

@@ -61,7 +61,7 @@ export const MISTAKES: readonly Mistake[] = [
     name: 'adds a suffix to its group',
     edits: { "groupId: 'billing'": "groupId: 'billing-server'" },
     test: ORDINARY_TEST,
-    failure: /GROUP_AUTHORIZATION_FAILED.*"billing-server"/s,
+    failure: /the line "billing read group billing-server" in the option acls/,
   },
   {
     name: 'reads the settings of its topic',

@@ -201,8 +201,10 @@ def test_a_function_can_compare_bytes_with_anything(kafka):
 @pytest.mark.parametrize("topic", ["t", "missing"])
 def test_a_timeout_with_a_function_names_the_call_of_the_test(kafka, helper, topic):
     kafka.produce("t", [{"value": "a"}, {"value": "b"}])
-    with pytest.raises(WaitTimeoutError, match=rf"^{helper}\('{topic}', 2\) timed out after 0 s"):
+    call = rf"^{helper}\('{topic}', 2\) timed out after 0 s"
+    with pytest.raises(WaitTimeoutError, match=call) as failure:
         getattr(kafka, helper)(topic, 2, where=lambda _: False, timeout=0)
+    assert "During this test, records were sent to t." in str(failure.value)
 
 
 def test_an_assertion_with_a_function_waits_for_idle(kafka):

@@ -111,7 +111,9 @@ const explain: AdminCommand<{ group: string; follow?: boolean }> = {
     const explanation = await client.retry(() => explainGroup(client, group));
     const { cause, parts } = explanation;
     // The parts of an explanation are plain text, or objects that name what it refers to.
-    const names = parts.filter((part) => typeof part !== 'string');
+    const names = parts
+      .filter((part) => typeof part !== 'string')
+      .map(({ kind, name }) => ({ kind, name }));
     // In a cluster without groups, looking for the coordinator would create `__consumer_offsets`.
     const canFindCoordinator =
       cause !== 'no-coordinator' && (await client.retry(() => hasOffsetsTopic(client)));

@@ -86,6 +86,7 @@ function createMessageSource(call: Dispatch, waitTimeoutMs: number): MessageSour
   const clock = nodeClock();
   return {
     ...createMethods('TestHelpers', call),
+    ...createMethods('HelperCalls', call),
     clock,
     waitTimeout: waitTimeoutMs,
 
@@ -108,8 +109,8 @@ function createMessageSource(call: Dispatch, waitTimeoutMs: number): MessageSour
       } catch (error) {
         const isTemporary = error instanceof RemoteError || error instanceof TimeoutError;
         if (!isTemporary) throw error;
-        // The wait that the test has called adds its own name and timeout.
-        throw new NotReadyError(error.message.replace(TIMEOUT_PREFIX, ''));
+        // The wait that the test has called adds its own name, timeout and diagnosis.
+        throw new NotReadyError(error.message.replace(TIMEOUT_PREFIX, '').replace(/\n.*/s, ''));
       }
     },
   };

@@ -8,13 +8,7 @@ import { describeCall, type Text } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
 import { inTurns } from '../../base/steps';
 import type { Clock } from '../../platform/platform';
-import { type ClusterClient, toPartitionName } from '../../tools/admin/cluster-client';
-import {
-  explainAll,
-  explainGroup,
-  formatExplanation,
-  toPlainExplanation,
-} from '../../tools/explain/explain';
+import { toPartitionName } from '../../tools/admin/cluster-client';
 import type { TestCluster } from '../cluster';
 import type { Delivery } from '../delivery/delivery';
 import type { HoldFilter } from '../delivery/types';
@@ -34,6 +28,7 @@ import {
   WAIT_OPTIONS,
 } from './arguments';
 import type { ReadMessage } from './decoded';
+import { Diagnostics } from './diagnostics';
 import { encodeMessages, parseSchemaChoices } from './encoding';
 import { expectMessages } from './expect-messages';
 import { checkDuplicate, checkFilter, parseWaitForIdleArguments } from './filters';
@@ -68,15 +63,7 @@ import type {
   WaitForGroupOptions,
   WaitOptions,
 } from './types';
-import {
-  describeFaults,
-  formatList,
-  ignoreUnavailable,
-  NotReadyError,
-  onOwnLine,
-  type Wait,
-  waitFor,
-} from './wait';
+import { formatList, NotReadyError, onOwnLine, type Wait, waitFor } from './wait';
 import { waitForGroup } from './wait-for-group';
 import { waitForMessages } from './wait-for-messages';
 
@@ -84,6 +71,7 @@ const FAULT_ID = integer(1);
 const METADATA_API = rule('Metadata', (value) => value === 'Metadata');
 const MOVE_OPTIONS = { to: integer(0), ...WAIT_OPTIONS };
 const MOVE_COORDINATOR_OPTIONS = { group: NAME, transactionalId: NAME, ...MOVE_OPTIONS };
+const MISSING_TOPIC_ADVICE = 'Correct the name, or create the topic with the option topics.';
 const NO_REGISTRY =
   'The broker has no schema registry. Start it with the registry option or the --registry flag.';
 
@@ -110,6 +98,7 @@ export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
   readonly #writer: MessageWriter;
   readonly #groupReader: GroupReader;
   readonly #faults: Faults;
+  readonly #diagnostics: Diagnostics;
   readonly #moves: LeaderMoves;
   readonly #duplicates: Duplicates;
   /** Undefined without a schema registry. */
@@ -127,6 +116,7 @@ export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
     this.#writer = new MessageWriter(this.#nodes);
     this.#groupReader = new GroupReader(this.#nodes, traffic.reads);
     this.#faults = new Faults(traffic, settings.seed);
+    this.#diagnostics = new Diagnostics(cluster, this.#nodes, this.#faults);
     this.#moves = new LeaderMoves(cluster, this.#nodes, this.#faults);
 
     // A node's clock includes `advanceTime`. The real clock stands in while no node is running.
@@ -144,7 +134,7 @@ export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
       isServiceBlocked: () =>
         cluster.hasOutage || this.#faults.isHolding || this.#faults.isFailingAll,
       afterRedeliveries: (read) => this.#readAfterRedeliveries(read),
-      diagnose: (groupIds) => this.#collectTimeoutFacts(groupIds),
+      diagnostics: this.#diagnostics,
     });
     this.#schemas = loadSchemas(cluster, this.waitTimeout);
   }
@@ -189,7 +179,10 @@ export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
     const messages = await waitFor(this.#createWait(`messages('${topic}')`, options), () =>
       this.read(topic, toReadOptions(options)).catch((error: unknown) => {
         // This helper waits for leaders, but not for the topic.
-        throw error instanceof MissingPositionError ? new OperatorError(error.message) : error;
+        if (!(error instanceof MissingPositionError)) throw error;
+        const exists = this.#nodes.image.topicByName(topic) !== undefined;
+        const advice = exists ? [] : [MISSING_TOPIC_ADVICE, this.#diagnostics.describeWrites()];
+        throw new OperatorError([error.message, ...advice].join('\n'));
       }),
     );
     return await inTurns(this.clock, selectMessages(topic, messages, options));
@@ -221,7 +214,7 @@ export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
     checkFields('waitForGroup', 'options', options, { members: integer(0), ...WAIT_OPTIONS });
     return await waitForGroup(this.#groupReader, this.cluster.traffic.reads, groupId, {
       ...this.#createWait(call ?? describeWaitForGroupCall(groupId, options), options),
-      explain: () => this.#collectTimeoutFacts([groupId]),
+      explain: async () => (await this.#diagnostics.diagnoseGroups([groupId])).map(onOwnLine),
     });
   }
 
@@ -244,14 +237,15 @@ export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
     if (groupId !== undefined) check('explain', 'group', groupId, NAME);
     checkFields('explain', 'options', options, WAIT_OPTIONS);
 
-    const collectExplanations = async (client: ClusterClient) => {
-      if (groupId !== undefined) return [await explainGroup(client, groupId)];
-      const report = await explainAll(client, this.idle.namedGroups);
-      return report.explanations;
-    };
-    const wait = this.#createWait('explain()', options);
-    const explanations = await waitFor(wait, () => this.#nodes.attempt(collectExplanations));
-    return explanations.map(toPlainExplanation);
+    return await waitFor(this.#createWait('explain()', options), () =>
+      groupId === undefined
+        ? this.#diagnostics.explainAll(this.idle.namedGroups)
+        : this.#diagnostics.explainGroup(groupId),
+    );
+  }
+
+  diagnose() {
+    return this.#diagnostics.diagnoseAll(this.idle.namedGroups);
   }
 
   async requests(filter: RequestFilter = {}) {
@@ -403,15 +397,6 @@ export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
   /** After `redeliver()`, reads of topics and groups first wait for pending redeliveries. */
   #readAfterRedeliveries<Result>(read: () => Promise<Result>): Promise<Result> {
     return this.#delivery === undefined ? read() : this.#delivery.afterRedeliveries(read);
-  }
-
-  async #collectTimeoutFacts(groupIds: readonly string[]): Promise<string[]> {
-    const lines: string[] = [];
-    for (const groupId of groupIds) {
-      const explanations = await this.explain(groupId, { timeout: 0 }).catch(ignoreUnavailable);
-      for (const explanation of explanations) lines.push(...formatExplanation(explanation));
-    }
-    return [...lines.map(onOwnLine), ...describeFaults(await this.faults())];
   }
 
   /** The result also has the helper's own options, such as `members` or `to`. */

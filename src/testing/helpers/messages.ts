@@ -23,7 +23,14 @@ import {
 import { KEEP_BYTES } from './contents';
 import { decodeMessage } from './decode-message';
 import type { ReadMessage } from './decoded';
-import type { Decoding, IdleOptions, Message, MessagesOptions, TestHelpers } from './types';
+import type {
+  Decoding,
+  HelperCalls,
+  IdleOptions,
+  Message,
+  MessagesOptions,
+  TestHelpers,
+} from './types';
 import { checkPattern } from './where/check-pattern';
 import { findDifferences } from './where/compare';
 import { diagnoseFilter, findUndecodable } from './where/mistakes';
@@ -33,7 +40,7 @@ import { hasMethod } from './where/patterns';
 export type ReadOptions = Required<Pick<MessagesOptions, 'isolation' | 'from'>>;
 
 /** What the waits for messages need from a broker, in this process or in another. */
-export interface MessageSource extends Pick<TestHelpers, 'groups' | 'explain' | 'faults'> {
+export interface MessageSource extends Pick<TestHelpers & HelperCalls, 'groups' | 'diagnose'> {
   /** The real clock. */
   readonly clock: Clock;
   /** The default timeout in milliseconds. */

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ReadMessage } from './decoded';
 import type { MessageSource, ReadOptions } from './messages';
+import type { MessagePosition } from './types';
 import { NotReadyError } from './wait';
 
 /** The result of one poll. */
@@ -9,6 +10,11 @@ export interface TopicUpdate {
   readonly messages: readonly ReadMessage[];
   /** The topic has been rewritten, as by a reset, so `messages` replaces all earlier results. */
   readonly wasRewritten: boolean;
+}
+
+/** Identifies a message within its topic. */
+export function toPositionKey({ partition, offset }: MessagePosition): string {
+  return `${partition}:${offset}`;
 }
 
 /** Remembers how far it has read a topic. Its methods throw NotReadyError like the source. */
@@ -40,13 +46,19 @@ export class TopicReader {
     return { messages, wasRewritten };
   }
 
-  /** Reads what follows the messages so far, including open and aborted transactions. */
-  peekUncommitted(): Promise<ReadMessage[]> {
+  /** Lists the further messages that are in or behind an open or aborted transaction. */
+  async listUncommitted(): Promise<ReadMessage[]> {
     const from = { ...this.options.from };
     for (const [partition, { offset }] of this.#lastMessageByPartition) {
       from[partition] = offset + 1;
     }
-    return this.source.read(this.topic, { from, isolation: 'read_uncommitted' });
+    const messages = await this.source.read(this.topic, { from, isolation: 'read_uncommitted' });
+    if (messages.length === 0) return [];
+
+    // This read comes second, so that it has every message that has merely arrived late.
+    const visibleMessages = await this.source.read(this.topic, { ...this.options, from });
+    const visibleKeys = new Set(visibleMessages.map(toPositionKey));
+    return messages.filter((message) => !visibleKeys.has(toPositionKey(message)));
   }
 
   async #readFromLastMessages(): Promise<ReadMessage[]> {

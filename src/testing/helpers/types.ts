@@ -97,7 +97,7 @@ export interface TestHelpers {
    * write is in flight. Call it before you check an effect outside Kafka, such as a database row.
    * Rejects with a TimeoutError that names the group and the record, or if the test has produced
    * only to topics that no such group reads. If the broker has the option `groups`, it waits for
-   * exactly those groups.
+   * only those groups.
    *
    * @example
    * await broker.produce('orders', [{ value: { id: 1 } }]);
@@ -188,6 +188,11 @@ export interface HelperCalls {
    * start with `call`.
    */
   prepareAssertion(call: string, options?: IdleOptions): Promise<void>;
+  /**
+   * Returns the lines that a failed wait adds to its error, for a client that filters messages
+   * itself: the topics that got records, the problems of groups and clients, and injected faults.
+   */
+  diagnose(): Promise<string[]>;
 }
 
 export interface WaitOptions {
@@ -248,8 +253,9 @@ export interface WaitForGroupOptions extends WaitOptions {
 /** Selects the groups and topics that must be idle. */
 export interface IdleOptions extends WaitOptions {
   /**
-   * Waits for exactly these groups, even if they are not running. `[]` turns the wait off. By
-   * default, the broker's option `groups`, or else all running groups.
+   * Waits only for these groups, even if they are not running. `*` matches any characters, and each
+   * entry must match a group. `[]` turns the wait off. By default, the broker's option `groups`, or
+   * else all running groups.
    */
   readonly groups?: readonly string[] | undefined;
   /** Groups not to wait for, besides those of the broker's option. `*` matches any characters. */

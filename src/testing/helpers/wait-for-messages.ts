@@ -3,7 +3,7 @@ import { ArgumentError } from '../../base/argument-error';
 import { describeCall } from '../../base/language';
 import { pluralize } from '../../base/pluralize';
 import { inTurns, mapping, type Steps } from '../../base/steps';
-import { summarizeExplanations } from '../../tools/explain/summary';
+import { createMatcher } from '../idle/scope';
 import { check, integer } from './arguments';
 import type { ReadMessage } from './decoded';
 import {
@@ -12,10 +12,9 @@ import {
   type MessageSource,
   toReadOptions,
 } from './messages';
-import { TopicReader, type TopicUpdate } from './topic-reader';
-import type { Decoding, Group, Message, MessagePosition, MessagesOptions } from './types';
+import { TopicReader, type TopicUpdate, toPositionKey } from './topic-reader';
+import type { Decoding, Group, Message, MessagesOptions } from './types';
 import {
-  describeFaults,
   formatList,
   ignoreUnavailable,
   NotReadyError,
@@ -25,8 +24,6 @@ import {
 } from './wait';
 import { describeClosestMessages } from './where/closest-messages';
 import { diagnoseFilter, findUndecodable } from './where/mistakes';
-
-const MAX_SHOWN_EXPLANATIONS = 5;
 
 /** Lets `expectMessages`, which builds on this wait, adjust the errors. */
 interface ReportingOptions {
@@ -102,10 +99,10 @@ class MessageCollector {
   /** Lists the facts that may explain why messages are missing. */
   async explainTimeout(namedGroups: readonly string[]): Promise<string[]> {
     const { source, topic, options } = this;
-    const [uncommittedMessages, groups, explanations] = await Promise.all([
-      this.#reader.peekUncommitted().catch(ignoreUnavailable),
+    const [uncommittedMessages, groups, diagnosis] = await Promise.all([
+      this.#reader.listUncommitted().catch(ignoreUnavailable),
       source.groups({ timeout: 0 }).catch(ignoreUnavailable),
-      source.explain(undefined, { timeout: 0 }).catch(ignoreUnavailable),
+      source.diagnose(),
     ]);
     const unmatched = await this.#runInTurns(this.#listUnmatched());
 
@@ -114,8 +111,7 @@ class MessageCollector {
       facts.push(`${uncommittedMessages.length} more in or behind an open or aborted transaction`);
     }
     facts.push(...(await this.#runInTurns(this.#describeFilterProblems(unmatched))));
-    facts.push(...summarizeExplanations(explanations, MAX_SHOWN_EXPLANATIONS).map(onOwnLine));
-    facts.push(...describeFaults(await source.faults()));
+    facts.push(...diagnosis.map(onOwnLine));
     if (unmatched.length > 0) {
       facts.push(await this.#runInTurns(describeClosestMessages(topic, unmatched, options)));
     }
@@ -136,11 +132,10 @@ class MessageCollector {
   }
 
   *#listUnmatched(): Steps<ReadMessage[]> {
-    const toKey = ({ partition, offset }: MessagePosition) => `${partition}:${offset}`;
-    const matchedKeys = new Set(yield* mapping(this.#matches, toKey));
+    const matchedKeys = new Set(yield* mapping(this.#matches, toPositionKey));
     const unmatched: ReadMessage[] = [];
     for (const message of this.#messages) {
-      if (!matchedKeys.has(toKey(message))) unmatched.push(message);
+      if (!matchedKeys.has(toPositionKey(message))) unmatched.push(message);
       yield;
     }
     return unmatched;
@@ -162,8 +157,9 @@ class MessageCollector {
 }
 
 function describeGroups(groups: readonly Group[], namedGroups: readonly string[]): string[] {
+  const groupIds = groups.map(({ groupId }) => groupId);
   const facts = namedGroups
-    .filter((name) => !groups.some(({ groupId }) => groupId === name))
+    .filter((name) => !groupIds.some(createMatcher([name])))
     .map((name) => `group ${name} was not found`);
   if (groups.length > 0) facts.push(formatList(groups.map(summarizeGroup), '; '));
   return facts;

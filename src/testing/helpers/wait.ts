@@ -3,7 +3,7 @@ import { formatText, type Text } from '../../base/language';
 import { LocalizedError } from '../../base/localized-error';
 import { pluralize } from '../../base/pluralize';
 import type { Clock } from '../../platform/platform';
-import type { FaultEvent, Group, PartitionLag } from './types';
+import type { Group, PartitionLag } from './types';
 
 const MAX_LISTED_ITEMS = 5;
 const MAX_POLL_INTERVAL_MS = 100;
@@ -102,13 +102,6 @@ export function ignoreUnavailable(error: unknown): never[] {
   throw error;
 }
 
-/** Returns one fact that lists the hits of injected faults, or none if there are no hits. */
-export function describeFaults(events: readonly FaultEvent[]): string[] {
-  if (events.length === 0) return [];
-  const descriptions = events.map(({ description }) => description);
-  return [onOwnLine(`injected faults:\n  ${formatList(descriptions, '\n  ')}`)];
-}
-
 /** Returns, for example, `group billing has 1 member, state Stable, unread 2 (orders-0: 2)`. */
 export function summarizeGroup(group: Group): string {
   const { groupId, state, skipped, partitions } = group;
@@ -134,8 +127,12 @@ function formatPartition({ topic, partition }: PartitionLag): string {
 }
 
 /** Joins the first few items, and says how many more there are. */
-export function formatList(items: readonly string[], separator = ', '): string {
-  const list = items.slice(0, MAX_LISTED_ITEMS).join(separator);
-  const omittedCount = items.length - MAX_LISTED_ITEMS;
+export function formatList(
+  items: readonly string[],
+  separator = ', ',
+  maxItems = MAX_LISTED_ITEMS,
+): string {
+  const list = items.slice(0, maxItems).join(separator);
+  const omittedCount = items.length - maxItems;
   return omittedCount > 0 ? `${list} and ${omittedCount} more` : list;
 }

@@ -1,19 +1,10 @@
 /** Describes pending work and suggests remedies, for the errors and warnings of waits for idle. */
 
-import { invariant } from '../../base/invariant';
-import { type IdleHelper, type Language, type Text, toLiteral } from '../../base/language';
+import type { IdleHelper, Language, Text } from '../../base/language';
 import { toPartitionName } from '../../tools/admin/cluster-client';
-import type { IdleOptions } from '../helpers/types';
 import { formatList } from '../helpers/wait';
-import { listBusyGroups, type PendingRecords, type PendingWork } from './pending-work';
+import type { PendingRecords, PendingWork } from './pending-work';
 import { REJOIN_TIMEOUT_MS, type WatchedGroup } from './watched-groups';
-
-/** The call that has timed out, and the language in which its error is shown. */
-interface FailedCall {
-  readonly helper: IdleHelper;
-  readonly options: IdleOptions;
-  readonly language: Language;
-}
 
 /** Describes pending work, as in `group billing has not committed orders-0 at offset 4`. */
 export function describeWork(work: readonly PendingWork[]): string {
@@ -26,8 +17,8 @@ export function describeSlowCommit(records: PendingRecords): Text | undefined {
   if (!isConnected) {
     return (language) =>
       `ottla: ${describeRecords(records)}. It has ${REJOIN_TIMEOUT_MS / 1000} s to rejoin. If it ` +
-      'was stopped on purpose, name the services that still run in the option groups, or add ' +
-      `'${groupId}' to the option ${language.formatName('ignoreGroups')}.`;
+      `was stopped on purpose, add '${groupId}' to the option ` +
+      `${language.formatName('ignoreGroups')}.`;
   }
 
   const advice = suggestFasterCommits(records.group);
@@ -38,27 +29,18 @@ export function describeSlowCommit(records: PendingRecords): Text | undefined {
 /** Returns advice, as sentences, for a call that has timed out with this work still pending. */
 export function suggestRemedies(
   work: readonly PendingWork[],
-  groups: readonly WatchedGroup[],
-  call: FailedCall,
+  helper: IdleHelper,
+  language: Language,
 ): string[] {
-  invariant(work.length > 0, 'only pending work needs a remedy');
-  const remedies = work.map((item) => suggestItemRemedy(item, call.language));
-  remedies.push('If this is your service, look for an error in its log.');
-
-  // It makes no sense to ignore a group that the call itself has named.
-  const hasNamedGroups = call.options.groups !== undefined;
-  const ignorableGroups = hasNamedGroups ? [] : listBusyGroups(work);
-  const ignoreAdvice = suggestIgnoreOptions(
-    ignorableGroups,
-    listIgnorableTopics(work, groups),
-    call,
-  );
-  // A call that names its groups is told to change them only if there is no other advice.
-  if (!hasNamedGroups || ignoreAdvice === undefined) {
-    remedies.push(suggestGroupsOption(work, groups, call));
-  }
-  remedies.push(ignoreAdvice);
-  return [...new Set(remedies)].filter((remedy) => remedy !== undefined);
+  const itemRemedies = new Set(work.map((item) => suggestItemRemedy(item, language)));
+  return [
+    ...[...itemRemedies].filter((remedy) => remedy !== undefined),
+    'If this is your service, look for an error in its log.',
+    'If this is not your service, add its group to ' +
+      `${language.formatIdleOption(helper, 'ignoreGroups')}.`,
+    'If the test has paused it or keeps a transaction open, pass ' +
+      `${language.formatNoGroups(helper)}.`,
+  ];
 }
 
 function describeItem(item: PendingWork): string {
@@ -104,59 +86,4 @@ function suggestFasterCommits({ coordinated, isConnected }: WatchedGroup): strin
     ? 'Kafka Streams commits every 30 s by default: set commit.interval.ms=100 in tests.'
     : 'A service must commit soon after its handler has finished, and never earlier.';
   return `${advice} See ottla's docs/guides/clients.md for each client.`;
-}
-
-/** Shows the option `groups` with the connected groups that are idle, on a line of its own. */
-function suggestGroupsOption(
-  work: readonly PendingWork[],
-  groups: readonly WatchedGroup[],
-  { helper, language }: FailedCall,
-): string {
-  // A write or a transaction belongs to no group, so only an empty list ends the wait for it.
-  const isBusy = ({ groupId }: WatchedGroup) =>
-    work.some((item) => !('group' in item) || item.group.groupId === groupId);
-  const idleGroupIds = groups
-    .filter((group) => group.isConnected && !isBusy(group))
-    .map(({ groupId }) => groupId);
-  const advice =
-    idleGroupIds.length > 0
-      ? 'If the test should not wait for it, name all your services, for this call or once for ' +
-        'the broker:'
-      : 'If the test should not wait for it, turn the wait off for this call:';
-  return [
-    advice,
-    `  ${language.formatGroupsLine(helper, idleGroupIds)}`,
-    'The wait then ignores every group that is not listed, even if it crashes or writes later.',
-  ].join('\n');
-}
-
-function suggestIgnoreOptions(
-  groupIds: readonly string[],
-  topics: readonly string[],
-  { helper, language }: FailedCall,
-): string | undefined {
-  const groupsOption = language.formatIdleOption(helper, 'ignoreGroups');
-  const topicsOption = language.formatIdleOption(helper, 'ignoreTopics');
-  const choices: string[] = [];
-  if (groupIds.length > 0) choices.push(`${formatLiterals(groupIds)} to ${groupsOption}`);
-  if (topics.length > 0) choices.push(`${formatLiterals(topics)} to ${topicsOption}`);
-  if (choices.length === 0) return undefined;
-  return `To ignore only this work, and any crash in it, add ${choices.join(', or ')}.`;
-}
-
-/** Leaves out the topics of idle groups, because ignoring them would hide their work too. */
-function listIgnorableTopics(
-  work: readonly PendingWork[],
-  groups: readonly WatchedGroup[],
-): string[] {
-  const busyGroupIds = listBusyGroups(work);
-  const topicsOfIdleGroups = groups
-    .filter(({ groupId }) => !busyGroupIds.includes(groupId))
-    .flatMap(({ topics }) => topics);
-  const busyTopics = work.filter((item) => item.kind !== 'join').map(({ topic }) => topic);
-  return busyTopics.filter((topic) => !topicsOfIdleGroups.includes(topic));
-}
-
-function formatLiterals(names: readonly string[]): string {
-  return formatList([...new Set(names)].map(toLiteral));
 }

@@ -6,6 +6,7 @@ import { BoundedMap } from '../../base/bounded-map';
 import type { IdleHelper, Text } from '../../base/language';
 import { printWarning } from '../../platform/process/host-process';
 import type { TestCluster } from '../cluster';
+import type { Diagnostics } from '../helpers/diagnostics';
 import type { IdleOptions, WaitForIdleOptions } from '../helpers/types';
 import { NotReadyError, onOwnLine, type Wait, waitFor } from '../helpers/wait';
 import { RunningNodes } from '../state/running-nodes';
@@ -13,7 +14,13 @@ import { describeSlowCommit, suggestRemedies } from './descriptions';
 import { describeMissingInput, warnAboutSimilarTopics } from './missing-input';
 import { listBusyGroups, type PendingRecords } from './pending-work';
 import { MAX_ROUNDS, Progress } from './progress';
-import { isTurnedOff, resolveScope, type Scope, type ScopeDefaults } from './scope';
+import {
+  isTurnedOff,
+  listExactGroups,
+  resolveScope,
+  type Scope,
+  type ScopeDefaults,
+} from './scope';
 import { StallTimer } from './stall-timer';
 
 /** The error of a timeout has a diagnosis for at most this many groups. */
@@ -22,7 +29,7 @@ const MAX_DIAGNOSED_GROUPS = 3;
 const MAX_REMEMBERED_WARNINGS = 1000;
 const TURNED_OFF_WARNING: Text = (language) =>
   `ottla: ${language.formatName('waitForIdle')}() did not wait, because the option groups ` +
-  'leaves no group to wait for. Pass it the names of your services.';
+  'leaves no group to wait for. Remove that option, or pass the groups to this call.';
 
 /** What the waits need from the other helpers. */
 interface IdleDependencies {
@@ -32,8 +39,7 @@ interface IdleDependencies {
   isServiceBlocked(): boolean;
   /** Runs `read` when no redelivery is pending. */
   afterRedeliveries<T>(read: () => Promise<T>): Promise<T>;
-  /** Returns details for the error of a timeout that concerns these groups. */
-  diagnose(groupIds: readonly string[]): Promise<string[]>;
+  readonly diagnostics: Pick<Diagnostics, 'diagnoseGroups' | 'diagnoseAll' | 'saveFailures'>;
 }
 
 /** The settings of the broker that apply to all waits. */
@@ -52,9 +58,9 @@ export class IdleWaits {
     private readonly helpers: IdleDependencies,
   ) {}
 
-  /** The broker's option `groups` without the ignored ones. Empty if the option is not set. */
+  /** The ids in the broker's option `groups`, without patterns and ignored groups. */
   get namedGroups(): readonly string[] {
-    return resolveScope(this.defaults).groups ?? [];
+    return listExactGroups(resolveScope(this.defaults));
   }
 
   /** Waits for idle. Times out if a service stays busy, or if none gets the test's messages. */
@@ -67,7 +73,7 @@ export class IdleWaits {
     }
 
     const progress = this.#createProgress(scope);
-    const explain = () => this.#explainTimeout('waitForIdle', wait, progress);
+    const explain = () => this.#explainTimeout('waitForIdle', progress);
     await waitFor({ ...wait, explain }, async () => {
       await this.helpers.afterRedeliveries(() => progress.update());
       const inputProblem = wait.allowNoInput ? undefined : describeMissingInput(progress);
@@ -87,7 +93,7 @@ export class IdleWaits {
     if (isTurnedOff(scope)) return;
 
     const progress = this.#createProgress(scope);
-    const explain = () => this.#explainTimeout('expectMessages', wait, progress);
+    const explain = () => this.#explainTimeout('expectMessages', progress);
     await waitFor({ ...wait, explain }, async () => {
       if (this.helpers.isServiceBlocked()) return;
       await this.helpers.afterRedeliveries(() => progress.update());
@@ -96,11 +102,17 @@ export class IdleWaits {
     this.#warnIfOutOfRounds(progress);
   }
 
+  /** Waits for idle, and then saves the failures of clients, which the reset would erase. */
+  async beforeReset(quietPeriodMs = this.defaults.quietPeriodMs): Promise<void> {
+    await this.#waitWhileProgressing(quietPeriodMs);
+    await this.helpers.diagnostics.saveFailures();
+  }
+
   /**
    * Waits for idle as long as the services make progress. A busy service only gets a warning,
    * because an error would fail a test that is not at fault.
    */
-  async beforeReset(quietPeriodMs = this.defaults.quietPeriodMs): Promise<void> {
+  async #waitWhileProgressing(quietPeriodMs: number): Promise<void> {
     const scope = { ...resolveScope(this.defaults), isReset: true };
     if (quietPeriodMs === 0 || isTurnedOff(scope)) return;
 
@@ -143,26 +155,24 @@ export class IdleWaits {
     return JSON.stringify({ positions, endOffsets });
   }
 
-  async #explainTimeout(
-    helper: IdleHelper,
-    options: IdleOptions,
-    { state, scope }: Progress,
-  ): Promise<Text[]> {
+  async #explainTimeout(helper: IdleHelper, { state, scope }: Progress): Promise<Text[]> {
     const { work, completedRounds, groups } = state;
     const facts: Text[] = [];
     if (work.length > 0) {
       // One round for each stage of a pipeline is normal.
       const hasExtraRounds = completedRounds > 0 && completedRounds >= groups.length;
       if (hasExtraRounds) facts.push(onOwnLine('New records arrived during the wait.'));
-      facts.push((language) =>
-        suggestRemedies(work, groups, { helper, options, language }).map(onOwnLine).join(''),
-      );
+      facts.push((language) => suggestRemedies(work, helper, language).map(onOwnLine).join(''));
     }
 
+    const { diagnostics } = this.helpers;
     const busyGroupIds = listBusyGroups(work);
-    const groupIds = new Set(busyGroupIds.length > 0 ? busyGroupIds : scope.groups);
-    const diagnosis = await this.helpers.diagnose([...groupIds].slice(0, MAX_DIAGNOSED_GROUPS));
-    return [...facts, ...diagnosis];
+    const groupIds = new Set(busyGroupIds.length > 0 ? busyGroupIds : listExactGroups(scope));
+    const diagnosis =
+      groupIds.size > 0
+        ? await diagnostics.diagnoseGroups([...groupIds].slice(0, MAX_DIAGNOSED_GROUPS))
+        : await diagnostics.diagnoseAll([]);
+    return [...facts, ...diagnosis.map(onOwnLine)];
   }
 
   #warnAboutSlowCommit(records: PendingRecords, scope: Scope): void {
@@ -184,7 +194,7 @@ export class IdleWaits {
         `ottla: a reset gave up waiting, so output may reach later tests: ${reason}. ` +
         `If this is your service, call ${language.formatName('waitForIdle')}() at the end of the ` +
         `test, or raise the option ${language.formatName('resetQuietPeriod')}. ` +
-        'Otherwise name only your services in the option groups. ' +
+        `Otherwise add its group to the option ${language.formatName('ignoreGroups')}. ` +
         "For a client that commits on a timer, see ottla's docs/guides/clients.md.",
     );
   }

@@ -5,7 +5,7 @@ import type { IdleOptions } from '../helpers/types';
 const REGEXP_SYNTAX = /[\\^$.+?()[\]{}|]/g;
 
 export interface Scope {
-  /** Exactly these groups, even if they are not running. Undefined means all running groups. */
+  /** Ids or patterns of groups, which need not be running. Undefined means all running groups. */
   readonly groups: readonly string[] | undefined;
   /**
    * A reset only waits for work that can still produce output. That leaves out skipped records, and
@@ -45,8 +45,17 @@ export function isTurnedOff({ groups }: Scope): boolean {
   return groups?.length === 0;
 }
 
+/** Lists the entries of `groups` that are ids, and not patterns. */
+export function listExactGroups({ groups = [] }: Scope): string[] {
+  return groups.filter((name) => !isPattern(name));
+}
+
+export function isPattern(name: string): boolean {
+  return name.includes('*');
+}
+
 /** In a pattern, `*` stands for any characters, and everything else for itself. */
-function createMatcher(patterns: readonly string[]): (name: string) => boolean {
+export function createMatcher(patterns: readonly string[]): (name: string) => boolean {
   const expressions = patterns.map((pattern) => {
     const escapedPattern = pattern.replace(REGEXP_SYNTAX, '\\$&');
     // Several stars in a row count as one, which avoids needless backtracking.

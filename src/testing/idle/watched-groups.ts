@@ -16,7 +16,7 @@ import {
 } from '../state/coordinated-groups';
 import type { RunningNodes } from '../state/running-nodes';
 import { findManualAssignments, type InputPartition, listInputTopics } from './inputs';
-import type { Scope } from './scope';
+import { createMatcher, isPattern, type Scope } from './scope';
 
 /**
  * How long a group may be disconnected before it counts as stopped. A client that has exited looks
@@ -51,7 +51,8 @@ export interface PollContext {
 
 /**
  * Describes the groups in the scope. `previousGroups` is the result of the wait's last poll. Except
- * in a reset, throws NotReadyError if a named group or all of its topics do not exist.
+ * in a reset, throws NotReadyError if a named group or all of its topics do not exist, or if a
+ * pattern matches no group.
  */
 export async function findWatchedGroups(
   context: PollContext,
@@ -60,20 +61,20 @@ export async function findWatchedGroups(
   const { cluster, coordinators, scope } = context;
   const manualAssignments = findManualAssignments(cluster.traffic);
   const previousIds = new Set(previousGroups.map(({ groupId }) => groupId));
-  const requiredIds = requiresGroups(scope) ? scope.groups : undefined;
+  const listExistingIds = () => listExistingGroups(coordinators, manualAssignments.keys());
+  const namedIds = scope.groups && expandPatterns(scope.groups, scope, listExistingIds);
+  const requiredIds = requiresGroups(scope) ? namedIds : undefined;
   // These groups are expected back if they are disconnected. A required one has no time limit.
   const expectedIds = new Set(requiredIds ?? listRecentGroups(context));
   const candidateIds =
-    scope.groups ??
+    namedIds ??
     listCandidates(context, [...manualAssignments.keys(), ...expectedIds, ...previousIds]);
 
   const coordinatedGroups = listCoordinatedGroups(coordinators, cluster, candidateIds);
   const groupsById = new Map(coordinatedGroups.map((group) => [group.groupId, group]));
   const exists = (groupId: string) => groupsById.has(groupId) || manualAssignments.has(groupId);
   const missingId = requiredIds?.find((groupId) => !exists(groupId));
-  if (missingId !== undefined) {
-    throw createMissingGroupError(missingId, coordinators, manualAssignments.keys());
-  }
+  if (missingId !== undefined) throw createMissingGroupError(missingId, listExistingIds());
 
   const groups: WatchedGroup[] = [];
   for (const groupId of candidateIds.filter(exists)) {
@@ -96,6 +97,22 @@ export async function findWatchedGroups(
     );
   }
   return groups;
+}
+
+/** A pattern without a match stays in the result, where it counts as a group that is missing. */
+function expandPatterns(
+  names: readonly string[],
+  scope: Scope,
+  listExistingIds: () => string[],
+): string[] {
+  const groupIds = names.flatMap((name) => {
+    if (!isPattern(name)) return name;
+    const matches = listExistingIds()
+      .filter(createMatcher([name]))
+      .filter((groupId) => !scope.ignoresGroup(groupId));
+    return matches.length > 0 ? matches : name;
+  });
+  return [...new Set(groupIds)];
 }
 
 /** Lists the groups whose last request is so recent that they may rejoin if they are gone. */
@@ -157,15 +174,14 @@ function requiresGroups({ groups, isReset }: Scope): boolean {
   return groups !== undefined && !isReset;
 }
 
-function createMissingGroupError(
-  groupId: string,
-  coordinators: RunningNodes,
-  manualGroupIds: Iterable<string>,
-): Error {
+function listExistingGroups(coordinators: RunningNodes, manualIds: Iterable<string>): string[] {
   const storedIds = coordinators.groupCoordinators.flatMap(({ decider }) => [
     ...decider.state.groupIds(),
   ]);
-  const existingIds = [...new Set([...storedIds, ...manualGroupIds])].sort();
+  return [...new Set([...storedIds, ...manualIds])].sort();
+}
+
+function createMissingGroupError(groupId: string, existingIds: readonly string[]): Error {
   const names = formatList(existingIds) || 'none';
   return new NotReadyError(
     `group ${groupId} does not exist (existing groups: ${names}). Check its name, and that it ` +

@@ -130,7 +130,8 @@ export const OPTIONS: readonly OptionDefinition[] = [
     type: 'list',
     default: 'all running groups',
     description:
-      'The groups of your services, for which the helpers wait. An empty list turns the wait off.',
+      'The helpers wait only for these groups, and each entry must match one. `*` matches any ' +
+      'characters. An empty list turns the wait off.',
     entryPoints: EVERYWHERE,
     setting: 'ottla.idle.groups',
   },

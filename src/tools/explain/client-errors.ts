@@ -97,7 +97,7 @@ export function describeFailure({ api, code, detail, topic, principal }: Failure
 
   // A failure does not say whether a deny ACL caused it, so the advice covers both cases.
   const operation = WRITE_APIS.includes(api) ? 'write' : 'read';
-  const { command } = suggestRemedy({
+  const remedy = suggestRemedy({
     resourceType: 'topic',
     name: topic,
     principal,
@@ -106,7 +106,7 @@ export function describeFailure({ api, code, detail, topic, principal }: Failure
   });
   const advice = 'delete any ACL that denies that, and add one that allows it';
   return msg`It receives ${formatCode(name)} for ${api}${reason}, because ${formatCode(principal)}
-    is not allowed to ${operation} it: ${appendCommand(advice, command)}.`;
+    is not allowed to ${operation} it: ${appendCommand(advice, remedy)}.`;
 }
 
 /** Explains the first fault that a test has injected into one of these connections. */

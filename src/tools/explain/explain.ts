@@ -18,7 +18,7 @@ import type { Finding } from './finding';
 import { explainIdleGroup } from './idle-groups';
 import { listObservations } from './observations';
 import { explainRejectedBatches } from './producers';
-import { formatCode, formatGroup, formatTopic, msg, render } from './sentence';
+import { formatCode, formatGroup, formatTopic, msg, preferOptions, render } from './sentence';
 
 interface Diagnosis extends Omit<Finding, 'parts'> {
   /** The evidence and the remedy, as one line without control characters. */
@@ -211,6 +211,14 @@ function addSentence(finding: Finding): Diagnosis & Finding {
 export function toPlainExplanation(explanation: Explanation): PlainExplanation {
   const { parts: _, others, ...fields } = explanation;
   return { ...fields, others: others.map(({ parts: _, ...diagnosis }) => diagnosis) };
+}
+
+/** Like `toPlainExplanation`, but its advice names the options of a test broker. */
+export function toTestExplanation(explanation: Explanation): PlainExplanation {
+  const reword = (finding: Finding) =>
+    addSentence({ ...finding, parts: preferOptions(finding.parts) });
+  const others = explanation.others.map(reword);
+  return toPlainExplanation({ ...explanation, ...reword(explanation), others });
 }
 
 /** Formats an explanation for a terminal. By default, a proven problem comes without the facts. */

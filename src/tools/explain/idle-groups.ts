@@ -40,7 +40,7 @@ function toFinding({ connections }: Facts, cause: Cause, sentences: readonly Phr
   const caveat = connections.whyIncomplete
     ? msg`Client details are unavailable, because ${connections.whyIncomplete}.`
     : undefined;
-  const parts = joinSentences(msg`No cause was found.`, ...sentences, caveat);
+  const parts = joinSentences(...sentences, caveat);
   return { cause, isProblem: false, parts };
 }
 

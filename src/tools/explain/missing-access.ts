@@ -3,7 +3,7 @@ import { isTypo } from '../../base/closest';
 import { nextTurn } from '../../base/next-turn';
 import { listAcls } from '../admin/acls';
 import type { ClusterClient } from '../admin/cluster-client';
-import { suggestRemedy } from '../admin/denials';
+import { type Remedy, suggestRemedy } from '../admin/denials';
 import { fetchOffsetRanges, fetchPartitionsOfTopics, hasLeader } from '../admin/partitions';
 import type { ConsumerDenial, Trace } from '../observer/reports/consumer-traces';
 import type { Finding } from './finding';
@@ -86,35 +86,40 @@ async function suggestAclRemedy(
       [operation, 'all'].includes(acl.operation),
   );
   // Allowing Read also allows Describe, but a deny ACL always wins.
-  const { command } = suggestRemedy({
+  const remedy = suggestRemedy({
     resourceType: type,
     name,
     principal,
     operation: 'read',
     deniedBy: denyingAcl ?? null,
   });
-  if (denyingAcl !== undefined) return appendCommand('delete the ACL that denies it', command);
+  if (denyingAcl !== undefined) return appendCommand('delete the ACL that denies it', remedy);
 
   // Producers look up their topics too, and a client that has named no group may be one.
   const mayBeProducer = group === null && operation === 'describe';
   const advice = mayBeProducer
     ? 'allow Write if it is a producer, and if it is a consumer, allow Read'
     : 'a consumer needs Read on its group and its topics, so add this ACL';
-  return appendCommand(advice, command);
+  return appendCommand(advice, remedy);
 }
 
 /** Extends a piece of advice by the shell command that carries it out, unless that is null. */
-export function appendCommand(advice: string, command: string | null): Phrase {
+export function appendCommand(advice: string, { acl, command }: Remedy): Phrase {
   if (command === null) return [advice];
   const commandPart: Named = { kind: 'command', name: command };
-  return msg`${advice} with ${commandPart}`;
+  // The option `acls` can only allow.
+  if (acl.permission === 'deny') return msg`${advice} with ${commandPart}`;
+
+  const user = acl.principal.replace(/^User:/, '');
+  const line = [user, acl.operation, acl.resourceType, acl.name].join(' ');
+  return msg`${advice} with ${{ ...commandPart, option: `the line "${line}" in the option acls` }}`;
 }
 
 /** Says what to do about a topic that does not exist, and which one may have been meant. */
 export async function suggestTopicRemedy(client: ClusterClient, topic: string): Promise<Phrase> {
   const intendedTopic = await findIntendedTopic(client, topic);
   if (intendedTopic === undefined) {
-    const command = formatCommand('topics', 'create', topic);
+    const command = { ...formatCommand('topics', 'create', topic), option: 'the option topics' };
     return msg`correct the name, or create the topic with ${command}`;
   }
   return msg`if it means ${formatTopic(intendedTopic)}, correct the name, and otherwise create the

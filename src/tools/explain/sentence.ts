@@ -14,6 +14,8 @@ export interface Named {
   readonly kind: 'topic' | 'group' | 'client' | 'transaction' | 'command' | 'code';
   /** The text that the sentence shows. */
   readonly name: string;
+  /** What a test reads in place of a command, if an option of its broker has the same effect. */
+  readonly option?: string;
 }
 
 /** Plain text, or a name. */
@@ -60,6 +62,11 @@ export function joinSentences(...sentences: (Phrase | undefined)[]): Phrase {
  */
 export function render(phrase: Phrase): string {
   return phrase.map(renderPart).join('').replace(INVISIBLE, escapeCharacter);
+}
+
+/** Replaces commands with the options of test brokers, where there are such options. */
+export function preferOptions(phrase: Phrase): Phrase {
+  return phrase.map((part) => (typeof part === 'string' ? part : (part.option ?? part)));
 }
 
 function renderPart(part: Part): string {

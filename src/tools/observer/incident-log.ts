@@ -69,6 +69,10 @@ export class IncidentLog<Incident extends object> {
     return entry.incident;
   }
 
+  get size(): number {
+    return this.#entries.size;
+  }
+
   clear(): void {
     this.#entries.clear();
     this.#keysBySource.clear();

@@ -76,17 +76,6 @@ test('Python sees a fault as its keyword arguments', async () => {
   expect(error).toContain("The hold (api='Produce') never hit");
 });
 
-test.each([
-  ['node', String.raw`groups: ['myApp', 'it\'s']`],
-  ['python', String.raw`groups=['myApp', 'it\'s']  # or in pytest.ini: ottla_groups = myApp,it's`],
-  [
-    'java',
-    `new Where().groups("myApp", "it's") // or in the annotation: groups = {"myApp", "it's"}`,
-  ],
-])('the line with the option groups is code in %s', (name, line) => {
-  expect(LANGUAGES.get(name)?.formatGroupsLine('expectMessages', ['myApp', "it's"])).toBe(line);
-});
-
 describe.each([...LANGUAGES.keys()])('an error for %s', (language) => {
   const text = 'call waitForIdle() with the option ignoreGroups after 50 ms';
 

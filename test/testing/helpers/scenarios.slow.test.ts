@@ -71,7 +71,7 @@ test('the scenarios use every helper', () => {
   if (used.includes('checkGuarantee')) used.push('startCheck', 'continueCheck');
   const unused = METHOD_NAMES.filter((name) => !used.includes(name));
   // The packages call these on their own, so their own tests cover them.
-  expect(unused.sort()).toEqual(['checkRedelivered', 'info', 'prepareAssertion']);
+  expect(unused.sort()).toEqual(['checkRedelivered', 'diagnose', 'info', 'prepareAssertion']);
 });
 
 async function perform({ call, with: given = {} }: Step): Promise<unknown> {

@@ -23,7 +23,11 @@ function createWaits(
     waitTimeout: 1000,
     isServiceBlocked: () => false,
     afterRedeliveries: (read) => read(),
-    diagnose: async (groupIds) => [`diagnosis of [${groupIds}]`],
+    diagnostics: {
+      diagnoseGroups: async (groupIds) => [`diagnosis of [${groupIds}]`],
+      diagnoseAll: async () => ['diagnosis of all'],
+      saveFailures: async () => undefined,
+    },
     ...dependencies,
   });
   return { waits, wait: { call: 'wait()', clock, ...ONCE } };
@@ -126,7 +130,7 @@ describe('input that reaches no group', () => {
     await broker.waitForIdle(ONCE);
     await broker.write('orders');
     await expect(broker.waitForIdle(ONCE)).rejects.toThrow(
-      /produced to orders, but no running group reads it.*option allowNoInput$/,
+      /produced to orders, but no running group reads it.*option allowNoInput$/m,
     );
     await broker.waitForIdle({ allowNoInput: true, ...ONCE });
     await broker.waitForIdle({ ignoreTopics: ['orders'], ...ONCE });
@@ -273,6 +277,34 @@ test('a pending redelivery delays all waits except that of a reset', async () =>
   expect(broker.warnings).toEqual([]);
 });
 
+describe('a pattern in groups', () => {
+  test('covers each matching group that is not ignored, and no other', async () => {
+    const broker = await start({ groups: ['billing*'] });
+    await broker.join('billing', 'orders');
+    await broker.join('billing-retry', 'invoices');
+    await broker.join('probe', 'invoices');
+    await broker.write('invoices');
+    expect(await broker.assertNoEmail()).toContain('group billing-retry has not committed');
+    expect(await broker.assertNoEmail({ ignoreGroups: ['*-retry'] })).toBe('passed');
+  });
+
+  test('fails an assertion, but no reset, if it matches no group', async () => {
+    const broker = await start({ groups: ['billing', 'mail*'] });
+    await broker.join('billing', 'orders');
+    expect(await broker.assertNoEmail()).toContain('group mail* does not exist');
+    await broker.reset();
+    expect(broker.warnings).toEqual([]);
+  });
+
+  test('makes a reset wait for the matching groups', async () => {
+    const broker = await start({ groups: ['bill*'], resetQuietPeriod: 50 });
+    await broker.join('billing', 'orders');
+    await broker.write('orders');
+    await broker.reset();
+    expect(broker.warnings).toEqual([expect.stringContaining(UNCOMMITTED)]);
+  });
+});
+
 describe('the error of a timeout', () => {
   test('an assertion fails with the group, the record and the option that ignores it', async () => {
     const broker = await start();
@@ -280,23 +312,24 @@ describe('the error of a timeout', () => {
     await broker.write('orders');
     const { message } = await broker.expectMessages('invoices', 0, NOW).catch((error) => error);
     expect(message).toContain(`expectMessages('invoices', 0) timed out after 0 ms: ${UNCOMMITTED}`);
-    expect(message).toContain("'billing' to the option ignoreGroups");
+    expect(message).toContain('add its group to the option ignoreGroups');
     expect(message).toContain('docs/guides/clients.md');
     // No setting is right for all clients.
     expect(message).not.toMatch(/\w\.\w+=/);
   });
 
-  test('suggests the idle groups that are connected, and the assertion passes with them', async () => {
+  test('names only the blocking group, and the assertion passes with its advice', async () => {
     const broker = await start();
     await broker.join('billing', 'orders');
     await broker.join('probe', 'invoices');
-    await (await broker.join('closed', 'emails')).leave();
     await broker.write('invoices');
-    expect(await broker.assertNoEmail()).toContain("\n  groups: ['billing']\n");
-    expect(await broker.assertNoEmail(BILLING)).toBe('passed');
+    const outcome = await broker.assertNoEmail();
+    expect(outcome).toContain('group probe has not committed');
+    expect(outcome).not.toContain('billing');
+    expect(await broker.assertNoEmail({ ignoreGroups: ['probe'] })).toBe('passed');
     await broker.write('orders');
     await broker.openTransaction('orders');
-    expect(await broker.assertNoEmail()).toContain('for this call:\n  groups: []\n');
+    expect(await broker.assertNoEmail()).toContain('keeps a transaction open, pass groups: [].');
     expect(await broker.assertNoEmail({ groups: [] })).toBe('passed');
   });
 

@@ -108,7 +108,7 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     await write('orders');
     const { message } = await helpers.expectMessages('invoices', 0, NOW).catch((error) => error);
     expect(message).toContain(`expectMessages('invoices', 0) timed out after 0 ms: ${UNCOMMITTED}`);
-    expect(message).toContain("'billing' to the option ignoreGroups");
+    expect(message).toContain('add its group to the option ignoreGroups');
     expect(message).toContain('docs/guides/clients.md');
     // No setting is right for all clients.
     expect(message).not.toMatch(/\w\.\w+=/);

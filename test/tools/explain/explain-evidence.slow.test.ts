@@ -54,7 +54,12 @@ test('rejected records are a problem until the broker accepts others, and then a
   await member.commitAt(1);
   await expectCause(fixture, 'rejected-records', false, /but has accepted others since/);
   fixture.advance(61_000);
-  const { facts } = await expectCause(fixture, 'all-consumed', false, /^No cause was found/);
+  const { facts } = await expectCause(
+    fixture,
+    'all-consumed',
+    false,
+    /^The group billing is at the end of/,
+  );
   expect(facts.join('\n')).toMatch(/till got MESSAGE_TOO_LARGE .* has succeeded since/);
   expect(facts).toContain('The topic orders got its last record 61 s ago from the client till.');
 });

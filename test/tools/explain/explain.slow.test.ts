@@ -5,7 +5,7 @@ import type { AdminCommand } from '../../../src/cli/admin/command';
 import { GROUPS } from '../../../src/cli/admin/groups';
 import { runAdmin } from '../../../src/cli/admin/run';
 import { AlterClientQuotas } from '../../../src/protocol/apis/alter-client-quotas';
-import type { Phrase } from '../../../src/tools/explain/sentence';
+import { type Phrase, preferOptions, render } from '../../../src/tools/explain/sentence';
 import { Sandbox } from '../../cli/command';
 import { eventually } from '../../support/eventually';
 import { callerOf } from '../console/topics-support';
@@ -76,8 +76,9 @@ async function expectFromAll(fixture: Fixture, expected: Expected) {
   const { body } = await callerOf(broker.consoleUrl).get('/groups/explanation', {
     group: 'billing',
   });
-  expect(withoutTimes(body.sentence)).toBe(sentence);
-  expect(withoutTimes(await command(fixture)).split('\n')[0]).toBe(sentence);
+  // A test reads options where the console and the command show commands.
+  expect(withoutTimes(render(preferOptions(body.parts as Phrase)))).toBe(sentence);
+  expect(withoutTimes(await command(fixture)).split('\n')[0]).toBe(withoutTimes(body.sentence));
   const error = await broker.waitForGroup('billing', { members: 9, timeout: 0 }).catch(String);
   expect(withoutTimes(error).split('\n')).toContain(sentence);
   return body.parts as Phrase;
@@ -129,7 +130,7 @@ const SCENARIOS: Record<string, [(fixture: Fixture) => Promise<unknown>, ...Expe
     (fixture) => fails(fixture.consume('invoices', { allowAutoTopicCreation: false })),
     'missing-topic',
     true,
-    /create the topic with ottla topics create invoices\.$/,
+    /create the topic with the option topics\.$/,
   ],
   'a pattern that matches nothing': [
     (fixture) => fixture.consume(/^order-.*/),
@@ -200,13 +201,13 @@ const SCENARIOS: Record<string, [(fixture: Fixture) => Promise<unknown>, ...Expe
     },
     'missing-acl',
     true,
-    /User:bob is not allowed to Read the group billing: .* ottla acls allow User:bob read --group billing\.$/,
+    /User:bob is not allowed to Read the group billing: .* "bob read group billing" in the option acls\.$/,
   ],
   'no ACL to describe the topic': [
     (fixture) => fails(fixture.consume('orders', BOB)),
     'missing-acl',
     true,
-    /named a group\. .* not allowed to Describe the topic orders: .* read --topic orders\.$/,
+    /named a group\. .* not allowed to Describe the topic orders: .* "bob read topic orders" in the option acls\.$/,
   ],
   'no ACL to read the topic': [
     async (fixture) => {
@@ -335,7 +336,7 @@ const SCENARIOS: Record<string, [(fixture: Fixture) => Promise<unknown>, ...Expe
     (fixture) => fixture.consume('orders'),
     'all-consumed',
     false,
-    /^No cause was found\. The group billing is at the end of orders/,
+    /^The group billing is at the end of orders/,
   ],
 };
 
@@ -407,10 +408,11 @@ test('waitForMessages names the failing consumer, also over the control port', a
     await connectBroker(broker.controlUrl, { token: broker.controlToken }),
   ]) {
     const error = await helpers.waitForMessages('invoices', 1, { timeout: 0 }).catch(String);
-    expect(`${error}`.split('\n').slice(1)).toEqual([sentence]);
+    expect(`${error}`.split('\n').slice(2)).toEqual([sentence]);
   }
   const { body } = await callerOf(broker.consoleUrl).get('/groups/problems');
-  expect(body).toMatchObject({ problems: [{ group: 'billing', sentence }], unchecked: 0 });
+  const advice = expect.stringMatching(/ottla acls allow User:bob read --group billing\.$/);
+  expect(body).toMatchObject({ problems: [{ group: 'billing', sentence: advice }], unchecked: 0 });
 });
 
 test('a user without access to client details is told so, and explaining creates no topic', async () => {

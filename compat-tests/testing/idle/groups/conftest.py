@@ -1,6 +1,7 @@
 """The broker, the clients and the assertion of test_groups.py."""
 
 import os
+import re
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -92,7 +93,7 @@ def clients(kafka):
 
 @pytest.fixture
 def expect(kafka, request):
-    """Asserts a count with `groups`, and that a wait without any option suggests these groups.
+    """Asserts a count with `groups`, and that the advice of a wait without any option works.
 
     `is_stuck=False` says that such a wait can also pass, because a timer ends the other work.
     """
@@ -106,7 +107,11 @@ def expect(kafka, request):
         try:
             kafka.expect_messages(topic, count, during=0, timeout=0)
         except WaitTimeoutError as error:
-            assert f"\n  groups={groups}" in str(error)
+            assert "add its group to the option ignore_groups." in str(error)
+            assert "pass groups=[]." in str(error)
+            if groups:
+                blocking = re.findall(r"group (\S+) has", str(error).splitlines()[0])
+                kafka.expect_messages(topic, count, during=0, ignore_groups=blocking)
         else:
             assert not is_stuck, "The test passes without the option."
 

@@ -346,7 +346,7 @@ class Broker:
         """Waits until all running groups, or the named ones, have committed all their records.
 
         Call it before you check an effect outside Kafka. `groups` is one name or several, and by
-        default the broker's option. `[]` turns the wait off. Ignored names can contain `*`. It
+        default the broker's option. `[]` turns the wait off. All names can contain `*`. It
         fails if the test's messages have reached no topic of the groups, unless `allow_no_input`
         is set.
 
@@ -614,7 +614,7 @@ class Broker:
         every = read("messages", is_filtered=False)
         lines = [f"{len(found)} of {count} messages match 'where'. Latest ({len(every)} in total):"]
         lines += [f"  {one!r:.500}" for one in every[-3:]]
-        lines += [one.sentence for one in self.explain() if one.is_problem]
+        lines += self._call("diagnose")
         raise WaitTimeoutError(f"{call} timed out after {seconds:g} s: " + "\n".join(lines))
 
     def _timeout(self, timeout: Seconds) -> int:

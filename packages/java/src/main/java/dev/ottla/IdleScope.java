@@ -13,8 +13,8 @@ public abstract class IdleScope<T extends IdleScope<T>> extends Options<T> {
     }
 
     /**
-     * Waits only for these groups, even if they are not running, instead of those that the broker names. They must
-     * exist. Without arguments, it turns the wait off.
+     * Waits only for these groups, even if they are not running, instead of those that the broker names. A name can
+     * contain {@code *}, and must match a group. Without arguments, it turns the wait off.
      */
     public T groups(String... groups) {
         return with("groups", groups);

@@ -5,7 +5,6 @@ import static java.util.stream.Collectors.joining;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -19,14 +18,12 @@ final class MessageReader {
     private static final int SHOWN_MESSAGES = 5;
     private static final List<String> IDLE_OPTIONS = List.of("groups", "ignoreGroups", "ignoreTopics");
 
-    private final Ottla broker;
     private final Control control;
     private final JsonObject arguments;
     /** Can be null. */
     private final Predicate<Message> predicate;
 
-    MessageReader(Ottla broker, Control control, JsonObject arguments, Predicate<Message> predicate) {
-        this.broker = broker;
+    MessageReader(Control control, JsonObject arguments, Predicate<Message> predicate) {
         this.control = control;
         this.arguments = arguments;
         this.predicate = predicate;
@@ -93,15 +90,8 @@ final class MessageReader {
 
     private String likelyCauses() {
         var text = new StringBuilder();
-        for (var fault : broker.faults().stream().limit(SHOWN_MESSAGES).toList()) {
-            text.append("\nInjected fault: ").append(fault.description());
-        }
-        try {
-            for (var explanation : broker.withTimeout(Duration.ZERO).explain(null)) {
-                if (explanation.isProblem()) text.append('\n').append(explanation.sentence());
-            }
-        } catch (AssertionError unavailable) {
-            text.append('\n').append(unavailable.getMessage());
+        for (var line : control.call("diagnose", Json.object()).getAsJsonArray()) {
+            text.append('\n').append(line.getAsString());
         }
         return text.toString();
     }

@@ -573,6 +573,6 @@ public final class Ottla implements AutoCloseable {
 
     private MessageReader reader(String topic, Where where) {
         var arguments = where.addTo(timed("topic", topic, "decoded", true));
-        return new MessageReader(this, control, arguments, where.predicate);
+        return new MessageReader(control, arguments, where.predicate);
     }
 }

@@ -148,7 +148,7 @@ public final class OttlaBuilder {
         return set("httpPort", port);
     }
 
-    /** The groups of your services, which assertions and resets wait for. An empty list turns that wait off. */
+    /** Limits the waits to these groups. A name can contain {@code *}. An empty list turns the waits off. */
     public OttlaBuilder groups(String... groups) {
         return add("groups", List.of(groups));
     }

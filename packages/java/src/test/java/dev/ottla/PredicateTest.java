@@ -54,6 +54,7 @@ class PredicateTest {
                 () -> impatient.waitForMessages("bills", 3, LARGE),
                 "timed out",
                 "2 of 3",
+                "records were sent to bills",
                 "alice");
         assertSays(AssertionError.class, () -> impatient.expectMessages("bills", 3, LARGE), "expectMessages", "2 of 3");
         assertSays(

@@ -144,7 +144,7 @@ public @interface EmbeddedOttla {
     /** The port for the console, metrics and health checks. */
     int httpPort() default -1;
 
-    /** The groups of your services, which assertions and resets wait for. An empty list turns that wait off. */
+    /** Limits the waits to these groups. A name can contain {@code *}. An empty list turns the waits off. */
     String[] groups() default "<unset>";
 
     /** Groups that waits for idle ignore, such as one that never commits. A name can contain {@code *}. */
