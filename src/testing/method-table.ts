@@ -147,6 +147,12 @@ export const METHODS = {
     hasOptions: true,
     hasTimeout: true,
   },
+  diagnose: {
+    declaredIn: 'HelperCalls',
+    parameters: [],
+    hasOptions: false,
+    hasTimeout: false,
+  },
   redeliver: {
     declaredIn: 'DeliveryHelpers',
     parameters: ['group'],

@@ -35,8 +35,8 @@ export interface BrokerOptions {
    */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /**
-   * The groups of your services, for which the helpers wait. An empty list turns the wait off.
-   * Default: all running groups.
+   * The helpers wait only for these groups, and each entry must match one. `*` matches any
+   * characters. An empty list turns the wait off. Default: all running groups.
    */
   readonly groups?: readonly string[];
   /**
