@@ -35,9 +35,9 @@ def _print_log(broker: Broker) -> None:
 class KafkaTestCase(unittest.TestCase):
     """Gives the class a broker, `kafka_class`, and each test the same one as a clean `kafka`.
 
-    `kafka_options` are the arguments of `Broker.start()`, and also `reset_before_each` and `shared`.
-    The first is True by default, except with `data_dir`, and can be a dict with arguments of
-    `reset()`. The second gives all classes with equal options one broker without resets.
+    `kafka_options` are the arguments of `Broker.start()`, and also `reset_before_each` and
+    `shared`. The first is True by default, except with `data_dir`, and can be a dict with arguments
+    of `reset()`. The second gives all classes with equal options one broker without resets.
     Call `super()` first in `setUpClass` and `setUp`. For asyncio, write
     `class Tests(KafkaTestCase, unittest.IsolatedAsyncioTestCase)`.
     """
