@@ -57,7 +57,7 @@ test('the broker survives Ctrl-C and the kill of its only node, but not SIGTERM'
 });
 
 test('an empty standard input does not stop a cluster, but Ctrl-C then does', async () => {
-  const server = await place.start('--test', '--nodes', '2', '--memory', '--json');
+  const server = await place.start('--test', '--nodes', '2', '--json');
   const { controlUrl, controlToken, brokers } = JSON.parse(server.stdout);
   const broker = await connectBroker(controlUrl, { token: controlToken });
   expect(await broker.groups()).toEqual([]);
@@ -90,6 +90,7 @@ test('a fault that has never hit a request is reported at the end', async () => 
 
 test.each([
   [['--durable'], /Unknown option '--durable'. See `ottla start --test --help`/],
+  [['--memory', '--data-dir', 'data'], /Unknown option '--memory'/],
   [['--set', 'num.partition=3'], /num\.partitions/],
   [['--topics', 'no spaces'], /no spaces/],
   [['--registry', '--registry-url', 'http://localhost:1'], /'registryUrl' cannot be combined/],

@@ -21,8 +21,6 @@ export interface EntryPoint {
   readonly kind: Kind;
   /** The options of its kind that it must refuse. */
   readonly lacks?: readonly string[];
-  /** Options of other kinds that it accepts, because it always has their effect. */
-  readonly implies?: readonly string[];
   /** Options that each start has. */
   readonly baseOptions?: Options;
   /** What a runner must advise if its workers collide. */

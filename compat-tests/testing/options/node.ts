@@ -47,7 +47,6 @@ export const exec: EntryPoint = {
 export const startTest: EntryPoint = {
   name: 'ottla start --test',
   kind: 'command',
-  implies: ['control'],
   async setUp({ workers, options }) {
     const command = [...OTTLA, 'start', '--test', ...toFlags(options)];
     return runInParallel(workers, [NODE, 'start-test.js', ...command]);

@@ -27,8 +27,7 @@ const completeness: Case = {
 
 function listEffectTests(entryPoint: EntryPoint): Case[] {
   return BATCHES.flatMap((batch) => {
-    const implied = batch.filter(({ option }) => entryPoint.implies?.includes(option));
-    const cases = [...selectCases(entryPoint, batch), ...implied];
+    const cases = selectCases(entryPoint, batch);
     if (cases.length === 0) return [];
     const workerCounts = batch === EXCLUSIVE ? [1] : [1, WORKERS];
     return workerCounts.map((workers) => checks.testEffects({ entryPoint, workers }, cases));
@@ -36,9 +35,7 @@ function listEffectTests(entryPoint: EntryPoint): Case[] {
 }
 
 function listRefusalTests(entryPoint: EntryPoint): Case[] {
-  const refused = [...CASES, UNKNOWN].filter(
-    ({ option }) => !hasOption(entryPoint, option) && !entryPoint.implies?.includes(option),
-  );
+  const refused = [...CASES, UNKNOWN].filter(({ option }) => !hasOption(entryPoint, option));
   // Without a runner, four workers would only repeat the same process.
   const workerCounts = entryPoint.kind === 'runner' ? [1, WORKERS] : [1];
   return workerCounts.flatMap((workers) =>

@@ -40,8 +40,6 @@ type Flags = FlagValues & {
 
 /** These presets implement `shared` and `resetBeforeEach`, and pass them here for validation. */
 const PRESET_RUNNERS = ['jest', 'vitest', 'node:test'];
-/** `--test` does what these flags do, so it accepts and ignores them. */
-const IMPLIED_FLAGS = ['--memory', '--control', '--stop-at-eof'];
 const SENTENCE_END = /\.(?:\s|$)/;
 const STDIN_FD = 0;
 
@@ -123,11 +121,7 @@ function parseCommandLine(args: readonly string[]): Flags {
 
 function parseArgsOrThrow(args: readonly string[]): { values: Flags; positionals: string[] } {
   try {
-    return parseArgs({
-      args: args.filter((arg) => !IMPLIED_FLAGS.includes(arg)),
-      options: TEST_OPTIONS,
-      allowPositionals: true,
-    });
+    return parseArgs({ args: [...args], options: TEST_OPTIONS, allowPositionals: true });
   } catch (error) {
     // After its first sentence, `parseArgs` gives general advice, which the help replaces.
     const [problem = ''] = errorMessage(error).split(SENTENCE_END);
