@@ -4,7 +4,7 @@ import { isatty } from 'node:tty';
 import { parseArgs } from 'node:util';
 import { invariant } from '../../base/invariant';
 import { setOutputLanguage } from '../../base/language';
-import { errorMessage, systemErrorCode } from '../../base/system-error';
+import { systemErrorCode } from '../../base/system-error';
 import { nodeClientProperties } from '../../broker/plan/client-access';
 import { workerFile } from '../../broker/worker-file';
 import { MEMORY_FULL_EVENT } from '../../platform/disk/memory-account';
@@ -25,6 +25,7 @@ import {
   BROKER_FLAGS,
   FLAG_LANGUAGE,
   type FlagValues,
+  parseBrokerArgs,
   parseFlags,
   resolvePaths,
 } from '../exec/flags';
@@ -252,7 +253,6 @@ function parseCommandLine(args: readonly string[]): { flags: FlagValues; command
   const [firstWord, secondWord] = tokens.filter((token) => token.kind === 'positional');
   const hasFile =
     firstWord !== undefined && firstWord.index < optionsEnd && SETTINGS_FILE.test(firstWord.value);
-  const file = hasFile ? firstWord.value : undefined;
   const program = hasFile ? secondWord : firstWord;
   if (program === undefined) {
     throw new ExitError(USAGE, `ottla: the command is missing. ${EXAMPLE}`);
@@ -271,22 +271,9 @@ function parseCommandLine(args: readonly string[]): { flags: FlagValues; command
     throw new ExitError(USAGE, `ottla: to set a variable, write --export ${program.value}.`);
   }
   return {
-    flags: parseBrokerArgs(args.slice(0, program.index), file),
+    flags: parseBrokerArgs(args.slice(0, program.index), BROKER_FLAGS, EXAMPLE),
     command: { program: program.value, args: args.slice(program.index + 1) },
   };
-}
-
-function parseBrokerArgs(args: string[], positionalFile: string | undefined): FlagValues {
-  let flags: FlagValues;
-  try {
-    flags = parseArgs({ args, options: BROKER_FLAGS, allowPositionals: true }).values;
-  } catch (error) {
-    throw new ExitError(USAGE, `ottla: ${errorMessage(error)}. ${EXAMPLE}`);
-  }
-  if (positionalFile !== undefined && flags.file !== undefined) {
-    throw new ExitError(USAGE, `ottla: there can be only one file. ${EXAMPLE}`);
-  }
-  return { ...flags, file: positionalFile ?? flags.file };
 }
 
 /**

@@ -3,14 +3,12 @@
  * The presets and the packages for Python and Java use it, and so can any other language.
  */
 import { fstatSync } from 'node:fs';
-import { parseArgs } from 'node:util';
 import { LANGUAGES, type Language, setOutputLanguage } from '../../base/language';
-import { errorMessage } from '../../base/system-error';
 import { checkOptions } from '../../testing/options/check';
 import type { EntryPoint } from '../../testing/options/table';
 import type { BrokerOptions } from '../../testing/options/types';
 import { type ChildBroker, type EndOptions, startChildBroker } from '../exec/child-broker';
-import { BROKER_FLAGS, type FlagValues, parseFlags } from '../exec/flags';
+import { BROKER_FLAGS, type FlagValues, parseBrokerArgs, parseFlags } from '../exec/flags';
 import { mergeOptions } from '../exec/merge';
 import { chooseBroker } from '../exec/runner-broker';
 import { ExitError, FAILED, printError, printLine, reportFailure, USAGE } from '../shared/output';
@@ -40,7 +38,6 @@ type Flags = FlagValues & {
 
 /** These presets implement `shared` and `resetBeforeEach`, and pass them here for validation. */
 const PRESET_RUNNERS = ['jest', 'vitest', 'node:test'];
-const SENTENCE_END = /\.(?:\s|$)/;
 const STDIN_FD = 0;
 
 /**
@@ -48,7 +45,7 @@ const STDIN_FD = 0;
  * needs it. `args` are the arguments after `start`.
  */
 export async function runStartTest(args: readonly string[]): Promise<void> {
-  const flags = parseCommandLine(args);
+  const flags: Flags = parseBrokerArgs(args, TEST_OPTIONS, 'See `ottla start --test --help`.');
   if (flags.language !== undefined) setOutputLanguage(parseLanguage(flags.language));
   // The parent may be gone, or may have closed its end of a pipe.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
@@ -108,29 +105,6 @@ function readOptionsVariable(variable: string, entryPoint: EntryPoint): BrokerOp
   }
   checkOptions(entryPoint, options);
   return options as BrokerOptions;
-}
-
-function parseCommandLine(args: readonly string[]): Flags {
-  const { values, positionals } = parseArgsOrThrow(args);
-  const [file, extraFile] = values.file === undefined ? positionals : [values.file, ...positionals];
-  if (extraFile !== undefined) {
-    throw createUsageError(`there can be only one file, but '${extraFile}' follows`);
-  }
-  return { ...values, file };
-}
-
-function parseArgsOrThrow(args: readonly string[]): { values: Flags; positionals: string[] } {
-  try {
-    return parseArgs({ args: [...args], options: TEST_OPTIONS, allowPositionals: true });
-  } catch (error) {
-    // After its first sentence, `parseArgs` gives general advice, which the help replaces.
-    const [problem = ''] = errorMessage(error).split(SENTENCE_END);
-    throw createUsageError(problem);
-  }
-}
-
-function createUsageError(problem: string): ExitError {
-  return new ExitError(USAGE, `ottla: ${problem}. See \`ottla start --test --help\`.`);
 }
 
 /**

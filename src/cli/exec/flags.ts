@@ -3,11 +3,13 @@
  * options, and converts their values back to options. `dataDir` becomes `--data-dir`, for example.
  */
 import { resolve } from 'node:path';
+import { type ParseArgsConfig, parseArgs } from 'node:util';
 import { InvariantError, invariant } from '../../base/invariant';
 import { toKebabCase } from '../../base/kebab-case';
 import { type Language, NODE } from '../../base/language';
 import { MAX_INT32 } from '../../base/limits';
 import { splitList } from '../../base/split-list';
+import { errorMessage } from '../../base/system-error';
 import { listOptions, type OptionDefinition, type OptionType } from '../../testing/options/table';
 import type { BrokerOptions } from '../../testing/options/types';
 import { parseTopicLists } from '../commands/start-options';
@@ -30,6 +32,9 @@ const REPEATABLE_TYPES: readonly OptionType[] = ['list', 'lines', 'topics', 'use
 
 /** Matches a name without a password after one with a password, as in `alice=a,b`. */
 const AMBIGUOUS_USERS = /=.*,[^=,]*(,|$)/;
+
+/** The last period of an error of `parseArgs`, and its advice about `--`, which misleads here. */
+const ERROR_ENDING = /\.( To specify a positional argument.*)?$/;
 
 export const BROKER_FLAGS = defineFlags();
 
@@ -58,6 +63,25 @@ function describeFlag({ type, description, choices }: OptionDefinition): string 
   if (type === 'lines') return `${description} Repeat the flag for each.`;
   if (REPEATABLE_TYPES.includes(type)) return `${description} Separate items with commas.`;
   return description;
+}
+
+/** An argument without a flag is the option `file`. Throws an ExitError that ends with `hint`. */
+export function parseBrokerArgs(
+  args: readonly string[],
+  options: ParseArgsConfig['options'],
+  hint: string,
+): FlagValues {
+  let parsed: { values: FlagValues; positionals: string[] };
+  try {
+    parsed = parseArgs({ args: [...args], options, allowPositionals: true });
+  } catch (error) {
+    const problem = errorMessage(error).replace(ERROR_ENDING, '');
+    throw new ExitError(USAGE, `ottla: ${problem}. ${hint}`);
+  }
+  const { values, positionals } = parsed;
+  const [file, extraFile] = values.file === undefined ? positionals : [values.file, ...positionals];
+  if (extraFile === undefined) return { ...values, file };
+  throw new ExitError(USAGE, `ottla: there can be only one file, not also '${extraFile}'. ${hint}`);
 }
 
 /** Converts the values of `BROKER_FLAGS` to options. Throws ExitError for an invalid value. */
