@@ -39,7 +39,10 @@ export const NODE: Language = {
   formatDuration: (durationMs) => `${durationMs} ms`,
   formatFault: (fault) => JSON.stringify(fault),
   formatIdleOption: (_helper, option) => `the option ${option}`,
-  formatNoGroups: () => 'groups: []',
+  formatNoGroups: (helper) =>
+    helper === 'waitForIdle'
+      ? 'groups: []'
+      : "groups: [] in the assertion's options, which for a matcher follow the pattern or {}",
 };
 
 /** Python takes the fields of these parameters as keyword arguments. */

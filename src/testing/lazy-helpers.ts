@@ -13,6 +13,7 @@ import type { HelperSettings, LocalHelpers } from './helpers/local-helpers';
 import type { TestHelpers } from './helpers/types';
 import { PLUMBING, type Plumbing, type WithPlumbing } from './plumbing';
 import type { StateHelpers } from './state/types';
+import { OUTERMOST_SUITE } from './traffic/setup-writes';
 
 const SUITE = rule('a string', (value) => typeof value === 'string');
 const SUITES = rule('an array', Array.isArray);
@@ -71,6 +72,7 @@ export class LazyHelpers {
       ...createMethods('DeliveryCalls', callDelivery),
       // The presets call this after each test. If nothing is loaded, there is no fault to check.
       checkFaults: async (id) => this.#localHelpers?.checkFaults(id),
+      resetForReuse: () => this.#resetForReuse(),
       async startSetup(suite) {
         if (suite !== undefined) check('startSetup', 'suite', suite, SUITE);
         setupWrites.start(suite);
@@ -82,7 +84,7 @@ export class LazyHelpers {
       },
       startTest: async () => {
         setupWrites.start();
-        // The helpers note the topics and records that were added since the start.
+        // The helpers only note the topics and records that an unused broker does not have.
         if (!this.#isUnused()) await callLocal('startTest', []);
       },
     };
@@ -111,6 +113,17 @@ export class LazyHelpers {
   /** Drops the owner of the snapshots, because the test may still refer to the broker object. */
   releaseSnapshots(): void {
     this.#stateHelpers = undefined;
+  }
+
+  async #resetForReuse(): Promise<void> {
+    const { consumers, setupWrites } = this.cluster.traffic;
+    // The clients of the previous file will not come back, so their groups must not be kept.
+    consumers.forgetReconnectingClients();
+    if (!this.#isUnused()) {
+      await this.#loadState().reset({ deleteTopics: true, deleteSubjects: 'own' });
+    }
+    this.#localHelpers?.diagnostics.forgetFailures();
+    setupWrites.start(OUTERMOST_SUITE);
   }
 
   /**

@@ -129,6 +129,12 @@ export const METHODS = {
     hasOptions: false,
     hasTimeout: false,
   },
+  resetForReuse: {
+    declaredIn: 'HelperCalls',
+    parameters: [],
+    hasOptions: false,
+    hasTimeout: false,
+  },
   startSetup: {
     declaredIn: 'HelperCalls',
     parameters: ['suite'],

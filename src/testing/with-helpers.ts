@@ -44,9 +44,9 @@ export interface WithHelpers
    * nodes are killed or restarted.
    */
   readonly registryUrl: string | undefined;
-  /** The URL for `connectBroker()`; undefined without the option `control`. */
+  /** The URL for `connectBroker()`; undefined without the option `control` or `process`. */
   readonly controlUrl: string | undefined;
-  /** The token for `connectBroker()`; undefined without the option `control`. */
+  /** The token for `connectBroker()`; undefined without the option `control` or `process`. */
   readonly controlToken: string | undefined;
   /** The default `timeout` of the helpers, in milliseconds. */
   readonly waitTimeout: number;

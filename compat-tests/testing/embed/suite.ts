@@ -40,9 +40,9 @@ interface TestResult {
 
 /** The arguments of Node.js that run the project `hooks`, and its number of tests. */
 const HOOK_RUNS = [
-  ['Jest', ['node_modules/jest/bin/jest.js', '--json', '--runInBand'], 22],
-  ['Vitest', ['node_modules/vitest/vitest.mjs', 'run', '--reporter=json'], 23],
-  ['node:test', ['--test', '--test-reporter=./reporter.mjs', 'node.test.mjs', 'node.test.cjs'], 25],
+  ['Jest', ['node_modules/jest/bin/jest.js', '--json', '--runInBand'], 24],
+  ['Vitest', ['node_modules/vitest/vitest.mjs', 'run', '--reporter=json'], 27],
+  ['node:test', ['--test', '--test-reporter=./reporter.mjs', 'node.test.mjs', 'node.test.cjs'], 27],
 ] as const;
 
 export const suite: OwnBrokersSuite = {

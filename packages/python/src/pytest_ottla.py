@@ -265,7 +265,9 @@ def pytest_fixture_setup(
     """Tells the broker which messages come from a fixture with a wider scope."""
     running = request.config.stash.get(_RUNNING, None)
     is_wide = fixturedef.scope != "function" and fixturedef.argname != "kafka_session"
-    if running is None or not is_wide or "kafka_session" not in request.fixturenames:
+    uses_broker = is_wide and "kafka_session" in request.fixturenames
+    # With getfixturevalue(), a fixture can run during the setup of another one.
+    if running is None or not uses_broker or running.is_in_setup:
         yield
         return
     running.start_setup(fixturedef.argname)

@@ -94,6 +94,23 @@ def test_only_the_tests_whose_wider_fixture_has_produced_fail(pytester):
     result.stdout.no_fnmatch_line("ERROR*test_right*")
 
 
+def test_a_fixture_that_requests_another_one_still_counts_as_setup(pytester):
+    pytester.makepyfile("""
+        import pytest
+
+        @pytest.fixture(scope="module")
+        def inner(kafka_session): pass
+
+        @pytest.fixture(scope="module")
+        def outer(kafka_session, request):
+            request.getfixturevalue("inner")
+            kafka_session.produce("orders", value="a")
+
+        def test_wrong(outer, kafka): pass
+    """)
+    pytester.runpytest().assert_outcomes(errors=1)
+
+
 def test_the_base_class_fails_the_tests_whose_set_up_class_has_produced(pytester):
     pytester.makepyfile("""
         from ottla import unittest

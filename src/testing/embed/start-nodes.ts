@@ -18,7 +18,10 @@ import { planNodes } from './plan-nodes';
 
 /** The members that a running broker and a running cluster both have. */
 export interface Running extends WithHelpers {
-  /** `host:port` of every broker, running or not: the `brokers` option of KafkaJS. */
+  /**
+   * `host:port` of every broker, running or not: the `brokers` option of KafkaJS. Of several
+   * listeners, it is the first on this machine that brokers do not use among themselves.
+   */
   readonly brokers: string[];
   /** The `brokers`, joined with commas: the `bootstrap.servers` option of other clients. */
   readonly bootstrapServers: string;

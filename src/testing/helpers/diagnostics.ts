@@ -108,6 +108,11 @@ export class Diagnostics {
     }
   }
 
+  /** The failures of one test file cannot explain those of the next. */
+  forgetFailures(): void {
+    this.#earlierFailures.clear();
+  }
+
   #format(
     groupIds: readonly string[],
     explanations: readonly PlainExplanation[],

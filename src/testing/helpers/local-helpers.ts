@@ -87,7 +87,7 @@ export interface HelperSettings {
 /** The omitted helpers have simpler types here: no overloads, and a fault id for a handle. */
 type PlainHelpers = Omit<TestHelpers, 'messages' | 'waitForMessages' | 'expectMessages' | 'inject'>;
 /** `LazyHelpers` has the omitted calls, which every test makes. */
-type LoadedCalls = Omit<HelperCalls, 'startSetup' | 'checkSetup'>;
+type LoadedCalls = Omit<HelperCalls, 'resetForReuse' | 'startSetup' | 'checkSetup'>;
 
 /** The helpers of one broker or cluster. `LazyHelpers` creates them on the first call. */
 export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
@@ -98,7 +98,7 @@ export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
   readonly #writer: MessageWriter;
   readonly #groupReader: GroupReader;
   readonly #faults: Faults;
-  readonly #diagnostics: Diagnostics;
+  readonly diagnostics: Diagnostics;
   readonly #moves: LeaderMoves;
   readonly #duplicates: Duplicates;
   /** Undefined without a schema registry. */
@@ -116,7 +116,7 @@ export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
     this.#writer = new MessageWriter(this.#nodes);
     this.#groupReader = new GroupReader(this.#nodes, traffic.reads);
     this.#faults = new Faults(traffic, settings.seed);
-    this.#diagnostics = new Diagnostics(cluster, this.#nodes, this.#faults);
+    this.diagnostics = new Diagnostics(cluster, this.#nodes, this.#faults);
     this.#moves = new LeaderMoves(cluster, this.#nodes, this.#faults);
 
     // A node's clock includes `advanceTime`. The real clock stands in while no node is running.
@@ -134,7 +134,7 @@ export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
       isServiceBlocked: () =>
         cluster.hasOutage || this.#faults.isHolding || this.#faults.isFailingAll,
       afterRedeliveries: (read) => this.#readAfterRedeliveries(read),
-      diagnostics: this.#diagnostics,
+      diagnostics: this.diagnostics,
     });
     this.#schemas = loadSchemas(cluster, this.waitTimeout);
   }
@@ -181,7 +181,7 @@ export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
         // This helper waits for leaders, but not for the topic.
         if (!(error instanceof MissingPositionError)) throw error;
         const exists = this.#nodes.image.topicByName(topic) !== undefined;
-        const advice = exists ? [] : [MISSING_TOPIC_ADVICE, this.#diagnostics.describeWrites()];
+        const advice = exists ? [] : [MISSING_TOPIC_ADVICE, this.diagnostics.describeWrites()];
         throw new OperatorError([error.message, ...advice].join('\n'));
       }),
     );
@@ -214,7 +214,7 @@ export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
     checkFields('waitForGroup', 'options', options, { members: integer(0), ...WAIT_OPTIONS });
     return await waitForGroup(this.#groupReader, this.cluster.traffic.reads, groupId, {
       ...this.#createWait(call ?? describeWaitForGroupCall(groupId, options), options),
-      explain: async () => (await this.#diagnostics.diagnoseGroups([groupId])).map(onOwnLine),
+      explain: async () => (await this.diagnostics.diagnoseGroups([groupId])).map(onOwnLine),
     });
   }
 
@@ -239,13 +239,13 @@ export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
 
     return await waitFor(this.#createWait('explain()', options), () =>
       groupId === undefined
-        ? this.#diagnostics.explainAll(this.idle.namedGroups)
-        : this.#diagnostics.explainGroup(groupId),
+        ? this.diagnostics.explainAll(this.idle.namedGroups)
+        : this.diagnostics.explainGroup(groupId),
     );
   }
 
   diagnose() {
-    return this.#diagnostics.diagnoseAll(this.idle.namedGroups);
+    return this.diagnostics.diagnoseAll(this.idle.namedGroups);
   }
 
   async requests(filter: RequestFilter = {}) {

@@ -174,6 +174,11 @@ export interface HelperCalls {
    */
   startTest(): Promise<void>;
   /**
+   * Resets the broker for another test file or class. It also deletes new topics and subjects, and
+   * no longer expects the clients that an outage has disconnected.
+   */
+  resetForReuse(): Promise<void>;
+  /**
    * Marks the start of the hooks that run once for a suite, such as `beforeAll`. `suite` is any id,
    * and `''` for a new broker. The setup ends at `checkSetup`, `startTest`, or the next such call.
    */

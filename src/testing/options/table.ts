@@ -359,7 +359,8 @@ export const OPTIONS: readonly OptionDefinition[] = [
     type: 'callback',
     default: 'none',
     description:
-      'Receives each log line as JSON, instead of standard error. It needs a `logLevel`.',
+      'Receives each log line as JSON, instead of standard error. It needs a `logLevel`, and ' +
+      'cannot be combined with `process`.',
     entryPoints: LIBRARY,
   },
   {

@@ -127,8 +127,8 @@ export interface BrokerOptions {
    */
   readonly control?: boolean;
   /**
-   * Receives each log line as JSON, instead of standard error. It needs a `logLevel`. Default:
-   * none.
+   * Receives each log line as JSON, instead of standard error. It needs a `logLevel`, and cannot
+   * be combined with `process`. Default: none.
    */
   readonly onLog?: (line: string) => void;
   /**

@@ -71,10 +71,20 @@ function addPrepareHooks(preparer: TestPreparer): void {
   let currentSetupId: string | undefined = FILE_SUITE;
   let previousPath: string | undefined;
 
-  beforeEach((context) => {
-    const { fullName, name } = context as TestContext;
+  const endTest = async (context: TestContext): Promise<void> => {
+    preparer.afterTest(describeTest(context));
+    currentSetupId = randomUUID();
+    await preparer.beforeSuite(currentSetupId);
+  };
+
+  beforeEach((hookContext) => {
+    const context = hookContext as TestContext;
+    // `afterEach` does not run for a test that skips itself. The inner hook is added so late that
+    // it runs after all of the user's hooks for the test.
+    context.after(() => context.after(() => endTest(context), options));
+
     // The names of the suites, as in `billing > refunds > `.
-    const path = fullName.slice(0, -name.length);
+    const path = context.fullName.slice(0, -context.name.length);
     const isFirstInSuite = !previousPath?.startsWith(path);
     if (isFirstInSuite && currentSetupId !== undefined) setups.push({ id: currentSetupId, path });
     currentSetupId = undefined;
@@ -83,15 +93,6 @@ function addPrepareHooks(preparer: TestPreparer): void {
     const suites = setups.filter((setup) => path.startsWith(setup.path)).map(({ id }) => id);
     return preparer.beforeTest(describeTest(context), suites);
   }, options);
-
-  afterEach((context) => {
-    // A hook that is added this late runs after all of the user's hooks for the test.
-    (context as TestContext).after(async () => {
-      preparer.afterTest(describeTest(context));
-      currentSetupId = randomUUID();
-      await preparer.beforeSuite(currentSetupId);
-    }, options);
-  });
 }
 
 function describeTest({ signal }: { readonly signal: AbortSignal }): RunnerTest {

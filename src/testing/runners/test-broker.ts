@@ -121,6 +121,11 @@ export class TestPreparer {
     await Promise.all([setupCheck, this.#preparation]);
   }
 
+  /** Keeps later tests from resetting the broker while this one runs. */
+  addRunningTest(test: RunnerTest): void {
+    this.#runningTests.add(test);
+  }
+
   /** Ends a test before its `hasEnded` says so. */
   afterTest(test: RunnerTest): void {
     this.#runningTests.delete(test);

@@ -3,7 +3,7 @@ import { runInThisContext } from 'node:vm';
 import type { RemoteBroker, RunnerOptions } from '../../index';
 import { PLUMBING } from '../plumbing';
 import type { TestRun } from './broker-command';
-import { connectToCommand, FILE_SUITE } from './test-broker';
+import { connectToCommand } from './test-broker';
 
 // A runner can give each test file a sandbox with new globals and modules. The commands outlive
 // it, and must not keep it in memory, so Node.js itself loads their module.
@@ -21,11 +21,9 @@ export async function provideBroker(options: RunnerOptions, run: TestRun): Promi
     ? commands.ensureCommand(options, run)
     : pool.borrowCommand(run.poolPort, run.id));
   const broker = await connectToCommand(readyLine);
+  // `resetBeforeEach: false` keeps data only within a file, because files run in any order.
   const keepsData = options.shared || (options.dataDir !== undefined && !options.resetBeforeEach);
-  if (isReused && !keepsData) {
-    await broker.reset({ deleteTopics: true, deleteSubjects: 'own' });
-    await broker[PLUMBING].startSetup(FILE_SUITE);
-  }
+  if (isReused && !keepsData) await broker[PLUMBING].resetForReuse();
   return broker;
 }
 

@@ -111,6 +111,11 @@ export class ActiveConsumers {
     connection.status.wasDropped = true;
   }
 
+  /** Stops expecting the clients whose connections were dropped. */
+  forgetReconnectingClients(): void {
+    this.#reconnectingByClientId.clear();
+  }
+
   /** Stops expecting the topics and members that the client now uses on this connection. */
   onRequest(connection: ClientConnection): void {
     const client = this.#reconnectingByClientId.get(connection.clientId);

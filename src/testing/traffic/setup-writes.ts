@@ -5,9 +5,12 @@
 import { SCHEMAS_TOPIC } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 
+/** The id of a whole test file or test class. */
+export const OUTERMOST_SUITE = '';
+
 export class SetupWrites {
   /** The suite whose setup is running. A new broker is in the setup of the outermost one. */
-  #suite: string | undefined = '';
+  #suite: string | undefined = OUTERMOST_SUITE;
   /** A topic to which the setup of each suite has produced. */
   readonly #topicsBySuite = new Map<string, string>();
 

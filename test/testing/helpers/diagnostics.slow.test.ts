@@ -7,6 +7,7 @@ import {
 } from '../../../src';
 import { deferred } from '../../../src/base/deferred';
 import { TopicReader } from '../../../src/testing/helpers/topic-reader';
+import { PLUMBING } from '../../../src/testing/plumbing';
 import { consume, LONG_TIMEOUT, ONCE, producerOf, withValues } from './support';
 
 const EARLIER = 'Before an earlier reset: ';
@@ -64,6 +65,26 @@ test('each wait lists the topics of this test, and none of an earlier test', asy
     expect(error).toContain('During this test, records were sent to orders, dead-letters.');
   }
   expect(missingTopicError).toContain('create the topic with the option topics');
+});
+
+test('a failure from an earlier test file is not reported', async () => {
+  await start();
+  await readAndLeave('billing', false);
+  await reset();
+  expect(await waitForInvoice()).toContain(EARLIER);
+  await broker[PLUMBING].resetForReuse();
+  await reset();
+  for (const error of await failAllWaits()) expect(error).not.toContain(EARLIER);
+});
+
+test('a consumer that an earlier test file has left during an outage does not count', async () => {
+  await start();
+  const { consumer } = await consume(broker, 'billing', 'orders', { eachMessage: async () => {} });
+  await broker.waitForGroup('billing', LONG_TIMEOUT);
+  await broker.kill();
+  await consumer.disconnect();
+  await broker[PLUMBING].resetForReuse();
+  expect(await broker.groups()).toEqual([]);
 });
 
 test('each wait reports a crash from before several resets, until the group is back', async () => {

@@ -58,9 +58,9 @@ test.each([
 });
 
 test.each([
-  ['node', 'set the option allowNoInput'],
-  ['python', 'set the option allow_no_input'],
-  ['java', 'set new Idle().allowNoInput()'],
+  ['node', 'pass this call the option allowNoInput'],
+  ['python', 'pass this call the option allow_no_input'],
+  ['java', 'pass this call new Idle().allowNoInput()'],
 ])('the last state of a wait is formatted for %s', async (language, expected) => {
   await broker.produce('orders', [{ value: 'a' }]);
   expect((await post(language, 'waitForIdle', { timeout: 50 })).error).toContain(expected);

@@ -71,7 +71,15 @@ test('the scenarios use every helper', () => {
   if (used.includes('checkGuarantee')) used.push('startCheck', 'continueCheck');
   const unused = METHOD_NAMES.filter((name) => !used.includes(name));
   // The packages call these on their own, so their own tests cover them.
-  expect(unused.sort()).toEqual(['checkRedelivered', 'diagnose', 'info', 'prepareAssertion']);
+  expect(unused.sort()).toEqual([
+    'checkRedelivered',
+    'checkSetup',
+    'diagnose',
+    'info',
+    'prepareAssertion',
+    'resetForReuse',
+    'startSetup',
+  ]);
 });
 
 async function perform({ call, with: given = {} }: Step): Promise<unknown> {

@@ -329,7 +329,7 @@ describe('the error of a timeout', () => {
     expect(await broker.assertNoEmail({ ignoreGroups: ['probe'] })).toBe('passed');
     await broker.write('orders');
     await broker.openTransaction('orders');
-    expect(await broker.assertNoEmail()).toContain('keeps a transaction open, pass groups: [].');
+    expect(await broker.assertNoEmail()).toContain('keeps a transaction open, pass groups: [] in');
     expect(await broker.assertNoEmail({ groups: [] })).toBe('passed');
   });
 

@@ -48,6 +48,7 @@ class RunnerBroker:
         check_options(options)
         self.options = options
         self.is_shared = bool(options.get("shared"))
+        self.is_in_setup = False
         reset = options.get("reset_before_each")
         if reset is None:
             reset = not self.is_shared and options.get("data_dir") is None
@@ -67,6 +68,7 @@ class RunnerBroker:
 
     def start_setup(self, suite: str | None) -> None:
         """Marks the start of a setup that runs once for several tests. None marks its end."""
+        self.is_in_setup = suite is not None
         if self._resets:
             self.broker._call("startSetup", suite=suite)
 

@@ -49,6 +49,11 @@ function startTest(test: RunnerTest, suite: JestSuite | undefined): Promise<void
   return preparer.beforeTest(test, listSuiteIds(suite));
 }
 
+function startUnprepared(test: RunnerTest): void {
+  checks.beforeEach(test);
+  preparer.addRunningTest(test);
+}
+
 /** Jest runs no hook of the file when a suite starts, and none for a concurrent test. */
 function addHooks(node: JestSuite | JestTest): void {
   if (node.type === 'test') {
@@ -65,13 +70,16 @@ function addHooks(node: JestSuite | JestTest): void {
 function wrapConcurrentTest(jestTest: JestTest): void {
   // A parameter is the callback `done`.
   const run = jestTest.fn.length > 0 ? promisify(jestTest.fn) : jestTest.fn;
-  jestTest.fn = async function (this: unknown) {
+  jestTest.fn = async function runPrepared(this: unknown) {
     let hasReturned = false;
     // A test that has timed out has an error, and may never return.
     const hasEnded = () => hasReturned || jestTest.errors.length > 0;
     const test = { key: jestTest, hasEnded };
     try {
-      await startTest(test, jestTest.parent);
+      // Jest 29 and 30.0 replace this function, and call it before the `beforeAll` of its suites.
+      // A reset would then erase the messages of that setup.
+      if (jestTest.fn === runPrepared) await startTest(test, jestTest.parent);
+      else startUnprepared(test);
       await run.call(this);
     } finally {
       hasReturned = true;

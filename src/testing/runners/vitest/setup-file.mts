@@ -14,7 +14,7 @@ import { addMatchers } from './matchers.mjs';
 
 type GetHooks = typeof import('vitest/suite').getHooks;
 
-const { afterAll, afterEach, beforeAll, beforeEach, inject } = vitest;
+const { afterAll, afterEach, beforeAll, inject } = vitest;
 
 // With `isolate: false`, the import alone would add the hooks only to the first test file.
 addMatchers();
@@ -28,12 +28,14 @@ const preparer = new TestPreparer(broker, options);
 beforeAll(async function () {
   // biome-ignore lint/complexity/noArguments: Vitest would reject a rest parameter.
   const file: RunnerTestSuite = arguments[arguments.length - 1];
-  addSuiteHooks(file, await loadGetHooks());
+  const getHooks = await loadGetHooks();
+  // A hook of `beforeEach()` would run only after the automatic fixtures, and erase their messages.
+  getHooks(file).beforeEach.unshift(({ task }) => {
+    checks.beforeEach(describeTest(task));
+    return preparer.beforeTest(describeTest(task), listSuiteIds(task.suite));
+  });
+  addSuiteHooks(file, getHooks);
 });
-beforeEach(({ task }) => {
-  checks.beforeEach(describeTest(task));
-  return preparer.beforeTest(describeTest(task), listSuiteIds(task.suite));
-}, RESET_TIMEOUT_MS);
 afterEach(({ task }) => checks.afterEach(describeTest(task)), RESET_TIMEOUT_MS);
 afterAll(() => checks.afterAll(), RESET_TIMEOUT_MS);
 
@@ -42,9 +44,15 @@ function addSuiteHooks(parent: RunnerTestSuite, getHooks: GetHooks): void {
   for (const suite of parent.tasks) {
     if (suite.type !== 'suite') continue;
     const hooks = getHooks(suite).beforeAll;
-    if (hooks.length > 0) hooks.unshift(() => preparer.beforeSuite(suite.id));
+    if (hooks.length > 0) hooks.unshift(() => startSuite(suite));
     addSuiteHooks(suite, getHooks);
   }
+}
+
+function startSuite(suite: RunnerTestSuite): Promise<void> {
+  if (!suite.concurrent) return preparer.beforeSuite(suite.id);
+  // The setups of concurrent suites overlap with tests, so such a suite counts as one test.
+  return preparer.beforeTest(describeTest(suite), listSuiteIds(suite.suite));
 }
 
 /** Vitest 4.1 has moved this function, and Vitest 5 lacks its former module. */
@@ -55,7 +63,7 @@ async function loadGetHooks(): Promise<GetHooks> {
   return TestRunner?.getSuiteHooks ?? (await import(formerModule)).getHooks;
 }
 
-function describeTest(task: Readonly<RunnerTestCase>): RunnerTest {
+function describeTest(task: Readonly<RunnerTestCase | RunnerTestSuite>): RunnerTest {
   // Vitest sets the duration after the last hook of the last attempt, unless the test skips itself.
   const hasEnded = () => task.result?.duration !== undefined || task.mode === 'skip';
   return { key: task, hasEnded };

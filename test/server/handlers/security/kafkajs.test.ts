@@ -33,7 +33,7 @@ async function createCredential(mechanism: (typeof SCRAM_MECHANISMS)[number]): P
     { clock, network, buffers: channelBuffers() },
     {
       host: 'localhost',
-      port: Number(broker.brokers[0]?.split(':')[1]),
+      port: Number(broker.advertised[0]?.split(':')[1]),
       clientId: 'test',
       connectTimeoutMs: 10_000,
       requestTimeoutMs: 10_000,
@@ -58,7 +58,7 @@ async function createCredential(mechanism: (typeof SCRAM_MECHANISMS)[number]): P
 
 const topicsSeenBy = async (sasl: SASLOptions | undefined): Promise<string[]> => {
   const kafka = new Kafka({
-    brokers: broker.brokers.slice(1),
+    brokers: broker.advertised.slice(1),
     logLevel: logLevel.NOTHING,
     retry: { retries: 0 },
     // A copy, because KafkaJS keeps the password in this object.

@@ -48,7 +48,7 @@ afterAll(async () => {
 
 async function topicsSeenWith(token: string, listener: 'signed' | 'unsecured'): Promise<string[]> {
   const kafka = new Kafka({
-    brokers: [broker.brokers[listener === 'signed' ? 1 : 2] ?? ''],
+    brokers: [broker.advertised[listener === 'signed' ? 1 : 2] ?? ''],
     logLevel: logLevel.NOTHING,
     retry: { retries: 0 },
     sasl: { mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value: token }) },

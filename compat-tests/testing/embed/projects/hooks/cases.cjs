@@ -80,6 +80,11 @@ module.exports = (broker, runner) => {
     startsClean('the resets continue after a timeout');
     test('skips itself', (...args) => produce().then(() => args[0]?.skip()));
     startsClean('the resets continue after a skip');
+    test('skips itself before a suite', (...args) => Promise.resolve(args[0]?.skip()));
+    describe('a setup that produces after a skip', () => {
+      beforeAll(produce);
+      test(`the test after a skip ${SETUP_ERROR}`, () => {});
+    });
     test('an unused fault fails with never hit', async () =>
       void (await broker.inject({ latency: 1 })));
     describe('a teardown that throws', () => {

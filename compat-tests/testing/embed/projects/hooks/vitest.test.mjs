@@ -23,3 +23,13 @@ describe('a setup with retries', () => {
   beforeAll(produce);
   test(`the retry ${SETUP_ERROR}`, { retry: 1 }, () => {});
 });
+describe('an automatic fixture', () => {
+  // biome-ignore lint/correctness/noEmptyPattern: Vitest finds a fixture's dependencies here.
+  const seed = ({}, use) => produce().then(use);
+  const seededTest = test.extend({ seed: [seed, { auto: true }] });
+  seededTest('runs after the reset', () => hasMessages(1));
+});
+describe.concurrent('a concurrent suite', () => {
+  beforeAll(produce);
+  test('keeps the messages of its setup', () => hasMessages(1));
+});

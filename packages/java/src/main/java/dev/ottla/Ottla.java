@@ -466,8 +466,7 @@ public final class Ottla implements AutoCloseable {
 
     /** Unlike {@link Delete#SUBJECTS}, this does not fail with an external registry, which it leaves unchanged. */
     void resetForReuse() {
-        control.call("reset", Json.object("deleteTopics", true, "deleteSubjects", "own"));
-        startSetup(RunnerSupport.OUTERMOST_SUITE);
+        control.call("resetForReuse", Json.object());
     }
 
     /** Saves the messages, offsets and topics for {@link #restore}. */

@@ -16,7 +16,7 @@ import java.util.function.UnaryOperator;
  * {@link OttlaBuilder#startFor} instead. Its maps have the form of the variable OTTLA_OPTIONS.
  */
 public final class RunnerSupport {
-    static final String OUTERMOST_SUITE = "";
+    private static final String OUTERMOST_SUITE = "";
 
     private RunnerSupport() {}
 
