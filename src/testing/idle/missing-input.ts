@@ -31,7 +31,8 @@ export function describeMissingInput({ state, scope }: Progress): Text | undefin
       : `the test has produced to ${names}, but nothing was written to ${formatList(inputTopics)}`;
   return (language) =>
     `${problem}. If a group should read such a topic, check its name, and create it before the ` +
-    `consumer starts. Otherwise pass this call ${language.formatIdleOption('waitForIdle', 'allowNoInput')}`;
+    'consumer starts. Otherwise pass this call ' +
+    language.formatIdleOption('waitForIdle', 'allowNoInput');
 }
 
 /**
