@@ -12,7 +12,7 @@ import { createFaultHandle, createHoldHandle } from './helpers/fault-handle';
 import type { HelperSettings, LocalHelpers } from './helpers/local-helpers';
 import type { TestHelpers } from './helpers/types';
 import { PLUMBING, type Plumbing, type WithPlumbing } from './plumbing';
-import type { StateHelpers } from './state/types';
+import type { ResetOptions, StateHelpers } from './state/types';
 import { OUTERMOST_SUITE } from './traffic/setup-writes';
 
 const SUITE = rule('a string', (value) => typeof value === 'string');
@@ -94,10 +94,7 @@ export class LazyHelpers {
       ...testHelpers,
       ...createMethods('DeliveryHelpers', callDelivery),
       ...createMethods('StateHelpers', callState),
-      reset: async (options = {}) => {
-        checkFields('reset', 'options', options, RESET_OPTIONS);
-        if (!this.#isUnused()) await this.#loadState().reset(options);
-      },
+      reset: (options) => this.#reset(options),
       inject: (fault) => createFaultHandle(this.load().inject(fault), allMethods),
       hold: (filter) => createHoldHandle(this.load().hold(filter), allMethods),
       checkGuarantee(check) {
@@ -115,13 +112,16 @@ export class LazyHelpers {
     this.#stateHelpers = undefined;
   }
 
+  async #reset(options: ResetOptions = {}): Promise<void> {
+    checkFields('reset', 'options', options, RESET_OPTIONS);
+    if (!this.#isUnused()) await this.#loadState().reset(options);
+  }
+
   async #resetForReuse(): Promise<void> {
     const { consumers, setupWrites } = this.cluster.traffic;
     // The clients of the previous file will not come back, so their groups must not be kept.
     consumers.forgetReconnectingClients();
-    if (!this.#isUnused()) {
-      await this.#loadState().reset({ deleteTopics: true, deleteSubjects: 'own' });
-    }
+    await this.#reset({ deleteTopics: true, deleteSubjects: 'own' });
     this.#localHelpers?.diagnostics.forgetFailures();
     setupWrites.start(OUTERMOST_SUITE);
   }

@@ -7,7 +7,7 @@ import { deferred } from '../../base/deferred';
 import { invariant } from '../../base/invariant';
 import { connect } from '../control/client';
 import type { StartBrokerOptions } from '../options/types';
-import { spawnCommand, stopCommand } from '../runners/broker-command';
+import { isRunning, spawnCommand, stopCommand } from '../runners/broker-command';
 
 /** The child needs the built file, even if this code runs from its TypeScript source in a test. */
 const DIST_DIR = __filename.endsWith('.js') ? __dirname : join(__dirname, '../../../dist');
@@ -30,7 +30,7 @@ export async function startBrokerInChild(options: StartBrokerOptions) {
   child.on('exit', onCrash);
 
   const stopOnce = async (): Promise<void> => {
-    const hasCrashed = child.exitCode !== null;
+    const hasCrashed = !isRunning(command);
     child.off('exit', onCrash);
     await stopCommand(command);
     if (hasCrashed || (child.exitCode ?? 0) <= UNUSED_FAULTS_EXIT_CODE) return;

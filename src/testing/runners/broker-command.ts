@@ -33,7 +33,7 @@ export interface TestRun {
 }
 
 /** The broker for the next test file. */
-export interface ProvidedCommand {
+export interface ProvidedBroker {
   readonly readyLine: ReadyLine;
   /** Whether an earlier file has used it. */
   readonly isReused: boolean;
@@ -61,10 +61,7 @@ const commands = new Map<string, BrokerCommand>();
  * Reuses the command that an earlier test file has started with these options. If there is none,
  * stops all commands that are not shared, and starts a new one. Calls that overlap each start one.
  */
-export async function ensureCommand(
-  options: RunnerOptions,
-  run: TestRun,
-): Promise<ProvidedCommand> {
+export async function ensureCommand(options: RunnerOptions, run: TestRun): Promise<ProvidedBroker> {
   const key = stringifyOptions(options);
   const cachedCommand = commands.get(key);
   if (cachedCommand !== undefined && isRunning(cachedCommand)) {

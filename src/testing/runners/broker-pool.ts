@@ -11,7 +11,7 @@ import { childEnvironment } from '../../platform/process/child-isolation';
 import {
   type BrokerCommand,
   isRunning,
-  type ProvidedCommand,
+  type ProvidedBroker,
   readFirstLine,
   startCommand,
   stopCommand,
@@ -23,7 +23,7 @@ const LOOPBACK = '127.0.0.1';
 /** In the main process: the commands that no worker uses, with the run id of their project. */
 const idleCommands = new Map<BrokerCommand, string>();
 /** In a worker: its broker. Without isolation, it keeps that for the next files of the project. */
-let lease: { port: number; socket: Socket; command: ProvidedCommand } | undefined;
+let lease: { port: number; socket: Socket; command: ProvidedBroker } | undefined;
 
 /** Opens the pool of a project. It starts a broker only when a worker finds no idle one. */
 export async function openPool(options: RunnerOptions, run: TestRun) {
@@ -81,7 +81,7 @@ export async function openPool(options: RunnerOptions, run: TestRun) {
 }
 
 /** Returns the broker of this worker. Rejects with the command's message if it cannot start. */
-export async function borrowCommand(port: number, runId: string): Promise<ProvidedCommand> {
+export async function borrowCommand(port: number, runId: string): Promise<ProvidedBroker> {
   if (lease?.port === port && !lease.socket.destroyed) return { ...lease.command, isReused: true };
   lease?.socket.destroy();
 
@@ -93,7 +93,7 @@ export async function borrowCommand(port: number, runId: string): Promise<Provid
   socket.on('error', () => undefined);
   socket.unref().resume();
   if (line === undefined) throw new Error("ottla: Vitest's main process has no broker.");
-  const response: ProvidedCommand | { error: string } = JSON.parse(line);
+  const response: ProvidedBroker | { error: string } = JSON.parse(line);
   if ('error' in response) throw new Error(response.error);
   lease = { port, socket, command: response };
   return response;
