@@ -13,7 +13,7 @@ const KEPT_VARIABLES = new Set([
   // Jest sets these.
   ...['NODE_ENV', 'JEST_WORKER_ID'],
   // The options of our tests.
-  ...['CI', 'FC_SEED', 'SEED', 'RAFT_SEEDS', 'SEQUENCE_SEEDS', 'STORIES'],
+  ...['CI', 'FC_SEED', 'SEED', 'RAFT_SEEDS', 'SEQUENCE_SEEDS', 'STORIES', 'TEST_SAMPLE'],
   ...['CHROMIUM', 'BROWSER_TIMEOUT_MS', 'SCREENSHOTS'],
 ]);
 
