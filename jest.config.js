@@ -12,6 +12,8 @@ const swc = [
 const common = {
   testEnvironment: '<rootDir>/test/support/environment.js',
   roots: ['<rootDir>/test', '<rootDir>/compat-tests/clients/kafkajs'],
+  // Jest tries these in order for each import. By default, `ts` comes fifth.
+  moduleFileExtensions: ['ts', 'js', 'json', 'node'],
   // These packages are ES modules, which Jest cannot load unchanged.
   transform: { '^.+\\.ts$': swc, '/node_modules/(jose|unbash)/.+\\.js$': swc },
   transformIgnorePatterns: ['/node_modules/(?!(jose|unbash)/)'],

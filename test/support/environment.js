@@ -4,6 +4,7 @@
  * Each test file gets a new instance of every module, and Jest also compiles the module again for
  * that. A `Script` belongs to no context, so here a worker compiles each module only once.
  */
+const { AsyncLocalStorage } = require('node:async_hooks');
 const inspector = require('node:inspector');
 const v8 = require('node:v8');
 const vm = require('node:vm');
@@ -32,6 +33,16 @@ vm.compileFunction = (code, parameters, options) => {
   return compiled.get(filename).script.runInContext(parsingContext);
 };
 
+// Jest creates an AsyncLocalStorage for each test file, and never disables it. Before Node.js 24,
+// each new promise is added to every enabled storage, so a worker would get slower with each file.
+const usedStorages = new Set();
+const { run } = AsyncLocalStorage.prototype;
+
+AsyncLocalStorage.prototype.run = function (...args) {
+  usedStorages.add(this);
+  return run.apply(this, args);
+};
+
 module.exports = class IsolatedEnvironment extends TestEnvironment {
   #restore;
 
@@ -44,6 +55,8 @@ module.exports = class IsolatedEnvironment extends TestEnvironment {
 
   async teardown() {
     await super.teardown();
+    for (const storage of usedStorages) storage.disable();
+    usedStorages.clear();
     this.#restore();
   }
 };
