@@ -25,11 +25,16 @@ const common = {
 
 /** Configures the tests of all modules, and of kafkajs with a real broker. */
 module.exports = {
-  // `npm test` runs the first project. `npx jest PATH` runs the files of all three.
+  // `npm test` runs the first project, and lint the last. `npx jest PATH` runs the files of all.
   projects: [
-    { ...common, displayName: 'fast', testMatch: ['**/*.test.ts', '!**/*.{slow,browser}.test.ts'] },
+    {
+      ...common,
+      displayName: 'fast',
+      testMatch: ['**/*.test.ts', '!**/*{.slow,.browser,tidy}.test.ts'],
+    },
     { ...common, displayName: 'slow', testMatch: ['**/*.slow.test.ts'] },
     { ...common, displayName: 'browser', testMatch: ['**/*.browser.test.ts'] },
+    { ...common, displayName: 'tidy', testMatch: ['**/*tidy.test.ts'] },
   ],
   // Only for tests that hang. Tests must also pass on a machine that is ten times as busy.
   testTimeout: 300_000,
@@ -38,6 +43,7 @@ module.exports = {
   // For `npm run test:coverage`. With all of src/, each worker needs 2 GB of memory.
   collectCoverageFrom: [
     'src/{storage,replication,raft,controller,group,transaction,testing/idle}/**/*.ts',
+    'src/{server,broker,share,security,testing/state}/**/*.ts',
   ],
   coverageReporters: ['text-summary', 'html'],
   reporters: ['default', '<rootDir>/test/support/reporter.js'],

@@ -1,5 +1,5 @@
 /**
- * What `npm run check` runs if a file changes. The longest path that a file begins with decides.
+ * What `npm run check -- --all` runs for a file. The longest path that it begins with decides.
  *
  * Each word of a row is a step of `steps.js`, a directory in `test/` whose slow tests run, or a
  * suite of `npm run compat`. `lint`, `layers` and `tests` run for every change. They check the

@@ -1,19 +1,28 @@
-/** `npm run check` runs the tests that `check-table.js` names for the changed files. */
+/**
+ * `npm run check` runs lint and the fast tests that are related to the changed files. With `--all`,
+ * it runs all fast tests, and the slow tests and suites that `check-table.js` names for the files.
+ */
 const { execFileSync, spawnSync } = require('node:child_process');
-const { existsSync } = require('node:fs');
+const { existsSync, readFileSync } = require('node:fs');
 const { parseArgs } = require('node:util');
 const TABLE = require('./check-table');
+const { FAST_TEST } = require('./mutation/files');
 const { print, Run, script, STEPS } = require('./steps');
 
-const USAGE = `npm run check -- [PATH …] [--base COMMIT] [--dry-run]
+const USAGE = `npm run check -- [PATH …] [--all] [--base COMMIT] [--dry-run]
 
   PATH       checks these files or directories instead of the changed files
+  --all      adds the layer check, all fast tests, and the slow tests and suites for the files
   --base     the changes are those since this commit; by default, since the upstream branch
   --dry-run  prints what it would run, and why`;
 const ALWAYS = ['lint', 'layers', 'tests'];
 /** A new branch has no upstream yet. */
 const DEFAULT_BASES = ['@{upstream}', 'origin/HEAD', 'main'];
 const SLOW_TEST = /\.slow\.test\.ts$/;
+/** `test/` has the same tree as `src/`, and also has directories for `web/` and `bench/`. */
+const MODULE = /^(?:src\/|test\/)?((?:tools\/)?[^/]+)\//;
+/** If such a file belongs to no module, any test can depend on it. */
+const SHARED_FILE = /^(src\/|test\/|jest\.config\.js$|package(-lock)?\.json$)/;
 
 const git = (cwd, ...args) =>
   execFileSync('git', args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
@@ -36,6 +45,22 @@ function changedFiles(cwd, base) {
   // A file that has moved counts for both of its directories.
   const changed = gitPaths(cwd, 'diff', '--name-only', '--no-renames', fork, '--');
   return [...changed, ...gitPaths(cwd, ...untracked)];
+}
+
+/**
+ * Returns the fast tests of the file's module, and those that import the file directly. Most files
+ * are indirectly imported by every test that starts a node, which would take too long.
+ * `fastTests` maps the path of each fast test to its text.
+ */
+function findRelatedTests(file, fastTests) {
+  if (file.endsWith('.md')) return [];
+  if (fastTests.has(file)) return [file];
+  const paths = [...fastTests.keys()];
+  const ownTests = paths.filter((path) => path.startsWith(`test/${MODULE.exec(file)?.[1]}/`));
+  if (ownTests.length === 0 && SHARED_FILE.test(file)) return paths;
+  const endOfImport = `/${file.replace(/^test\/|\.[jt]sx?$/g, '')}'`;
+  const importers = paths.filter((path) => fastTests.get(path).includes(endOfImport));
+  return [...ownTests, ...importers];
 }
 
 /** Returns the rows that the files match, with their words and files. Throws if a file has none. */
@@ -94,26 +119,43 @@ function filesToCheck(paths, givenBase) {
   return changedFiles('.', base);
 }
 
+/** Prints and returns the steps without `--all`. `existing` are all files of the project. */
+function planQuickCheck(files, existing) {
+  const paths = existing.filter((path) => FAST_TEST.test(path));
+  const fastTests = new Map(paths.map((path) => [path, readFileSync(path, 'utf8')]));
+  const related = [...new Set(files.flatMap((file) => findRelatedTests(file, fastTests)))];
+  print(`Running lint and ${related.length} of the ${paths.length} files of fast tests.`);
+  print('`npm run check -- --all` adds the others, and the slow tests and suites for this change.');
+  if (related.length === 0) return [STEPS.lint];
+  const selection = related.length === paths.length ? [] : ['--runTestsByPath', ...related];
+  return [STEPS.lint, script('tests', 'printed', 'test', ...selection)];
+}
+
+/** Prints and returns the steps with `--all`. */
+function planWholeCheck(files, existing) {
+  const rows = rowsOf(files);
+  for (const { path, words, files: matches } of rows) {
+    const more = matches.length > 1 ? ` and ${matches.length - 1} more` : '';
+    print(`${matches[0]}${more}, by the row ${path}\n  ${[...words].join(' ')}`);
+  }
+  const slowTests = existing.filter((path) => SLOW_TEST.test(path));
+  return stepsOf(rows, slowTests);
+}
+
 async function main() {
   const flag = { type: 'boolean' };
-  const options = { base: { type: 'string' }, 'dry-run': flag, help: flag };
+  const options = { all: flag, base: { type: 'string' }, 'dry-run': flag, help: flag };
   const { values, positionals } = parseArgs({ options, allowPositionals: true });
   if (values.help) return print(USAGE);
-  const rows = rowsOf(filesToCheck(positionals, values.base));
-  if (rows.length === 0) return print('No file has changed, so nothing was checked.');
-  for (const { path, words, files } of rows) {
-    const more = files.length > 1 ? ` and ${files.length - 1} more` : '';
-    print(`${files[0]}${more}, by the row ${path}\n  ${[...words].join(' ')}`);
-  }
+  const files = filesToCheck(positionals, values.base);
+  if (files.length === 0) return print('No file has changed, so nothing was checked.');
   const existing = gitPaths('.', ...untracked, '--cached').filter((path) => existsSync(path));
-  const steps = stepsOf(
-    rows,
-    existing.filter((path) => SLOW_TEST.test(path)),
-  );
-  print(`\nSo the steps are:\n${steps.map(({ command }) => `  ${command.join(' ')}`).join('\n')}`);
-  if (values['dry-run']) return;
+  const steps = values.all ? planWholeCheck(files, existing) : planQuickCheck(files, existing);
+  if (values['dry-run']) {
+    return print(`\nThe steps are:\n${steps.map(({ command }) => command.join(' ')).join('\n')}`);
+  }
   const run = new Run();
-  await run.inOrder(steps);
+  await (values.all ? run.inOrder(steps) : run.inParallel(steps));
   process.exitCode = run.end();
 }
 
@@ -124,4 +166,4 @@ if (require.main === module) {
   });
 }
 
-module.exports = { changedFiles, defaultBase, isSuite, rowsOf, stepsOf };
+module.exports = { changedFiles, defaultBase, findRelatedTests, isSuite, rowsOf, stepsOf };

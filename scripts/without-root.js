@@ -46,6 +46,7 @@ function createEnvironment(home) {
     HOME: home,
     TMPDIR: join(home, 'tmp'),
     CI: process.env.CI,
+    OTTLA_REPORT_SLOW_FILES: process.env.OTTLA_REPORT_SLOW_FILES,
     npm_config_update_notifier: 'false',
   };
 }

@@ -1,4 +1,4 @@
-/** The project's rules that no compiler checks. */
+/** The project's rules that no compiler checks. `npm run lint` runs this file. */
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';

@@ -4,7 +4,7 @@ const { join, relative, resolve, sep } = require('node:path');
 
 const ROOT = join(__dirname, '../..');
 const SOURCE = /^src\/.+(?<!\.d)\.ts$/;
-const FAST_TEST = /(?<!\.slow|\.browser)\.test\.ts$/;
+const FAST_TEST = /(?<!\.slow|\.browser|tidy)\.test\.ts$/;
 /** The modules are the directories in `src/`, `src/testing/` and `src/tools/`. */
 const MODULE = /^src\/((?:testing\/|tools\/)?[^/]+)\//;
 
@@ -40,4 +40,4 @@ function listFiles(path) {
   return readdirSync(path).flatMap((name) => listFiles(join(path, name)));
 }
 
-module.exports = { findFastTests, findOwnTests, findSources };
+module.exports = { FAST_TEST, findFastTests, findOwnTests, findSources };

@@ -7,12 +7,14 @@ import { ROOT } from '../support/root';
 import { skipIf } from '../support/skip';
 
 const TABLE = require('../../scripts/check-table') as Readonly<Record<string, string>>;
-const { changedFiles, defaultBase, rowsOf, stepsOf } = require('../../scripts/check') as {
-  changedFiles(dir: string, base: string): string[];
-  defaultBase(dir: string): string;
-  rowsOf(files: readonly string[]): object[];
-  stepsOf(rows: object[], slowTests: readonly string[]): { command: string[] }[];
-};
+const { changedFiles, defaultBase, findRelatedTests, rowsOf, stepsOf } =
+  require('../../scripts/check') as {
+    findRelatedTests(file: string, fastTests: ReadonlyMap<string, string>): string[];
+    changedFiles(dir: string, base: string): string[];
+    defaultBase(dir: string): string;
+    rowsOf(files: readonly string[]): object[];
+    stepsOf(rows: object[], slowTests: readonly string[]): { command: string[] }[];
+  };
 
 const TEST_DIRS = new Set(
   Object.values(TABLE).flatMap((row) => row.split(' ').filter((word) => word.includes('/'))),
@@ -20,6 +22,38 @@ const TEST_DIRS = new Set(
 const SLOW_TESTS = ['cli/kafka-scripts', 'group', 'tools/endpoints'].map(
   (name) => `test/${name}/a.slow.test.ts`,
 );
+
+const [SERVER, BROKER, HTTP, METRICS, WEB] = [
+  'test/server/handlers/a.test.ts',
+  'test/broker/a.test.ts',
+  'test/tools/http/a.test.ts',
+  'test/tools/metrics/a.test.ts',
+  'test/web/a.test.ts',
+] as const;
+const FAST_TESTS = new Map([
+  [SERVER, ''],
+  [BROKER, "import '../../src/server/imported'; import '../server/support/node';"],
+  [HTTP, "require('../../../scripts/imported');"],
+  [METRICS, ''],
+  [WEB, ''],
+]);
+
+test.each([
+  ['src/server/a.ts', [SERVER]],
+  ['src/server/imported.ts', [SERVER, BROKER]],
+  ['test/server/support/node.ts', [SERVER, BROKER]],
+  ['src/tools/http/a.ts', [HTTP]],
+  ['web/a.tsx', [WEB]],
+  [BROKER, [BROKER]],
+  ['scripts/imported.js', [HTTP]],
+  ['src/server/README.md', []],
+  ['examples/a.js', []],
+  ...['src/index.ts', 'test/support/a.ts', 'test/stories/groups/a.story', 'package.json'].map(
+    (file): [string, string[]] => [file, [...FAST_TESTS.keys()]],
+  ),
+])('the quick check of %s runs %j', (file, tests) => {
+  expect(findRelatedTests(file, FAST_TESTS)).toEqual(tests);
+});
 
 test.each([
   [['src/group/README.md'], []],
@@ -38,7 +72,7 @@ test.each([
     ['Dockerfile', 'action.yml', 'compat-tests/distribution/image/a.ts'],
     ['compat --short install', 'compat image'],
   ],
-])('%j runs lint, layers, npm test and %j', (files, more) => {
+])('with --all, %j runs lint, layers, npm test and %j', (files, more) => {
   const commands = stepsOf(rowsOf(files), SLOW_TESTS).map(({ command }) =>
     command.filter((word) => !['npm', 'run', '--silent', '--'].includes(word)).join(' '),
   );

@@ -1,11 +1,10 @@
 /**
- * A Jest reporter. At the end, it names the files that took more than their share of the time, says
- * why tests were skipped, and prints `N passed, N failed, N skipped`. A slow file does not fail the
- * run, because the machine may be busy.
+ * A Jest reporter. At the end, it says why tests were skipped, and prints
+ * `N passed, N failed, N skipped`. In `.ci/run`, it also names the files that took more than their
+ * share of the time. Those do not fail the run, because the machine may be busy.
  */
 const { relative } = require('node:path');
 
-/** `npm test` has 100 s, and a single file may use 6 s. */
 const SHARE_MS = 6_000;
 const SLOW_SHARE_MS = 60_000;
 
@@ -46,9 +45,10 @@ module.exports = class Reporter {
     const passed = results.numPassedTests;
     const failed = results.numFailedTests + broken;
     const skipped = results.numPendingTests + results.numTodoTests;
+    const complaints = process.env.OTTLA_REPORT_SLOW_FILES ? longFiles(results.testResults) : [];
     // Let the other reporters print first.
     process.once('exit', () => {
-      const lines = [...longFiles(results.testResults), ...skipReasons(results.testResults)];
+      const lines = [...complaints, ...skipReasons(results.testResults)];
       for (const line of lines) process.stdout.write(`${line}\n`);
       process.stdout.write(`${passed} passed, ${failed} failed, ${skipped} skipped\n`);
     });

@@ -97,7 +97,8 @@ async function installWithPnpm(): Promise<void> {
       join(cwd, 'jest.ts'),
     );
     const flags = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'node16'];
-    await runOrThrow(join(ROOT, 'node_modules/.bin/tsc'), [...flags, 'jest.ts'], options);
+    const tsc = join(ROOT, 'node_modules/typescript/bin/tsc');
+    await runOrThrow(tsc, [...flags, 'jest.ts'], options);
 
     for (const name of ['billing.js', 'billing.test.js', 'jest.config.js']) {
       copyFileSync(join(ROOT, 'examples/first-test', name), join(cwd, name));
