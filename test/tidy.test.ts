@@ -46,7 +46,7 @@ function filesBelow(dir: string): string[] {
 
 /** The root of a clone can contain anything else too, for example notes or the data of a broker. */
 const allFiles = [
-  ...['README', 'ARCHITECTURE', 'CONTRIBUTING', 'CHANGELOG', 'SECURITY'].map(
+  ...['README', 'ARCHITECTURE', 'CONTRIBUTING', 'RELEASING', 'CHANGELOG', 'SECURITY'].map(
     (name) => `${name}.md`,
   ),
   ...['jest.config.js', '.dependency-cruiser.js'],
@@ -289,6 +289,13 @@ test.each(['npm ci && npm start', 'npm ci && npm test'])(
     expect(read('README.md').split('\n').slice(0, 12).join('\n')).toContain(command);
   },
 );
+
+test('the test that CONTRIBUTING.md shows is one that runs', () => {
+  const [, block = ''] = /```ts\n(.+?)```/s.exec(read('CONTRIBUTING.md')) ?? [];
+  const code = block.replace(/^ {3}/gm, '');
+  expect(code).toContain('test(');
+  expect(read('test/server/handlers/old-clients.test.ts')).toContain(code);
+});
 
 test('the README has at most 140 lines', () => {
   expect(read('README.md').trimEnd().split('\n').length).toBeLessThanOrEqual(140);

@@ -1,5 +1,5 @@
 # Publishes a tag such as v1.2.3 on GitHub, which needs no secret, and then on each registry that
-# release.json switches on. See CONTRIBUTING.md. `npm run release:rehearse` runs the scripts locally.
+# release.json switches on. See RELEASING.md. `npm run release:rehearse` runs the scripts locally.
 name: release
 
 on:

@@ -3,7 +3,7 @@ const { posix } = require('node:path');
 const { describeInstallation, listReferences } = require('./installation');
 
 const INSTALLATION_BLOCK = /^(<!-- install: (\S+) -->\n).*?^(?=<!-- \/install -->)/gms;
-/** The changelog, the decisions and CONTRIBUTING.md also describe other releases. */
+/** The changelog, the decisions and RELEASING.md also describe other releases. */
 const USER_FILES =
   /^(README|docs\/(?!decisions)|examples\/|packages\/).*\.(md|xml|gradle|kts|sh|yml)$/;
 

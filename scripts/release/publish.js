@@ -49,7 +49,7 @@ async function pypiToken() {
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ token: (await identity.json()).value }),
   });
-  await successful(response, 'Add the trusted publisher on PyPI, as CONTRIBUTING.md describes.');
+  await successful(response, 'Add the trusted publisher on PyPI, as RELEASING.md describes.');
   return (await response.json()).token;
 }
 

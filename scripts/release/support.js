@@ -37,7 +37,7 @@ function git(...args) {
 
 function variable(name) {
   if (process.env[name]) return process.env[name];
-  throw new Error(`${name} is not set. See "Release" in CONTRIBUTING.md.`);
+  throw new Error(`${name} is not set. See "Add a registry" in RELEASING.md.`);
 }
 
 /** Returns the response if it reports success, and otherwise throws its text and its `status`. */
