@@ -4,9 +4,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AnyApi } from '../src/protocol/api';
 import { APIS } from '../src/protocol/apis';
-import type { ErrorName } from '../src/protocol/errors';
-import { type AclOperation, operationName } from '../src/security/authorizer/operations';
-import type { AnyHandler } from '../src/server/handler';
 import { handlers } from '../src/server/handlers';
 import { servedVersions } from '../src/server/registry';
 import { BROKER_SETTINGS } from '../src/settings/broker-settings';
@@ -16,6 +13,7 @@ import { FAST_DEFAULTS, LENIENCIES, PERMANENT_DIFFERENCES } from '../src/setting
 import { GROUP_SETTINGS } from '../src/settings/group-settings';
 import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
 import { METRICS_BY_REPORTER } from '../src/tools/metrics/catalog';
+import { aclRulesOf } from './acl-rules';
 import { generateOptionsJson, generateOptionsPage, generateOptionTypes } from './generated-options';
 
 const { fillInstallationBlocks } = require('./release/documents');
@@ -153,8 +151,7 @@ function authorizationText(): string {
   for (const handler of sorted) {
     const { api, listeners } = handler;
     const where = listeners === undefined ? '' : ` (${listeners.join(', ')} listener)`;
-    const checks = [...requiredAcls(handler), ...Object.entries(handler.checks ?? {})];
-    const acls = checks.map(([acl, denied]) =>
+    const acls = Object.entries(aclRulesOf(handler)).map(([acl, denied]) =>
       /^(CLUSTER|TOPIC|GROUP|TRANSACTIONAL_ID)_AUTHORIZATION_FAILED$/.test(denied)
         ? acl
         : `${acl} (otherwise ${denied})`,
@@ -162,19 +159,6 @@ function authorizationText(): string {
     lines.push(`| ${api.name}${where} | ${acls.join('; ') || 'none'} |`);
   }
   return `${lines.join('\n')}\n`;
-}
-
-function requiredAcls({ requires = {} }: AnyHandler): [string, string][] {
-  const { cluster, transactionalId, group } = requires;
-  const row = (operation: AclOperation | undefined, resource: string, error: ErrorName) =>
-    operation === undefined
-      ? []
-      : [[`${operationName(operation)} on ${resource}`, error] as [string, string]];
-  return [
-    ...row(cluster, 'the cluster', 'CLUSTER_AUTHORIZATION_FAILED'),
-    ...row(transactionalId, 'the transactional id', 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED'),
-    ...row(group, 'the group', 'GROUP_AUTHORIZATION_FAILED'),
-  ];
 }
 
 /** Kafka's settings whose description says something that is true only of ottla. */

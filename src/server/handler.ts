@@ -41,7 +41,8 @@ export interface Handler<A extends AnyApi> {
   readonly requires?: RequiredAcls;
   /**
    * The ACLs that the handler checks itself with `session.isAllowed`, and what happens without
-   * them. `npm run docs` writes both to docs/reference/authorization.md.
+   * them. `npm run docs` writes both to docs/reference/authorization.md. Each rule here and in
+   * `requires` needs a case in test/server/authorization/.
    */
   readonly checks?: Readonly<Record<string, string>>;
   /** The handler reads `context.requestBytes`. */

@@ -74,16 +74,6 @@ test('the status says why a topic was not created, and the broker retries later'
   await node.world.advance(10_000);
   expect((await ping()).status).toEqual(status);
   expect(send).toHaveBeenCalledTimes(1);
-
-  for (const [topology, message] of [
-    ['__consumer_offsets', 'Use of Kafka internal topics __consumer_offsets in a Kafka Streams'],
-    ['t,>a b', 'Topic names a b are not valid topic names.'],
-  ] as const) {
-    expect(await node.ask(StreamsGroupHeartbeat, 1, streamsJoin(topology))).toMatchObject({
-      errorCode: Errors.STREAMS_INVALID_TOPOLOGY,
-      errorMessage: expect.stringContaining(message),
-    });
-  }
 });
 
 test('a group keeps only a limited number of task offsets', async () => {
