@@ -140,6 +140,35 @@ describe('the authorizer', () => {
     expect(may({ ...write, resourceName: 'to' }, { ...deny, ...prefixed })).toBe(false);
     expect(may({ ...write, ...prefixed }, deny)).toBe(true);
     expect(may(write, { ...deny, resourceName: '*' })).toBe(false);
+    expect(may({ operation: OPERATIONS.all })).toBe(true);
+    expect(may({ ...write, principal: 'User:*' })).toBe(true);
+    expect(may({ ...write, principal: 'User:bob' })).toBe(false);
+    expect(may({ ...write, host: '10.9.9.9' })).toBe(false);
+    expect(may({ ...write, resourceType: RESOURCES.transactionalId })).toBe(false);
+    expect(may(write, { ...deny, ...prefixed })).toBe(false);
+    const allButSome = { ...deny, ...prefixed, resourceName: 'h' };
+    expect(may({ ...write, resourceName: '*' }, allButSome)).toBe(true);
+  });
+
+  test('forgets a deleted ACL when it looks for any topic', () => {
+    const write = acl({ operation: OPERATIONS.write });
+    const authorizer = authorizerWith([write]);
+    authorizer.apply(imageWith([]), { before: imageWith([write]), acls: new Set([write.id]) });
+    expect(authorizer.isAllowedOnAny(client('alice'), 'write', 'topic')).toBe(false);
+  });
+
+  test.each(['User:alice', 'User:*'])('finds the ACL for %s that denies a request', (principal) => {
+    const deny = { principal, permissionType: PERMISSIONS.deny };
+    const others = [
+      acl({ principal }),
+      acl({ ...deny, host: '10.9.9.9' }),
+      acl({ ...deny, operation: OPERATIONS.write }),
+      acl({ ...deny, resourceName: 'other' }),
+    ];
+    const denying = acl(deny);
+    const find = (acls: readonly Acl[]) =>
+      authorizerWith(acls).denyingAcl(client('alice'), 'read', topic('t'));
+    expect([find(others), find([...others, denying])]).toEqual([undefined, denying]);
   });
 });
 

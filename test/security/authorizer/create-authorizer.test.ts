@@ -1,6 +1,7 @@
 import { OperatorError } from '../../../src/base/operator-error';
 import { silentLogger } from '../../../src/platform/logging/logger';
 import { createAuthorizer } from '../../../src/security/authorizer/create-authorizer';
+import { CLUSTER } from '../../../src/security/authorizer/operations';
 import { testSettings } from '../../support/settings';
 
 const STANDARD = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
@@ -36,3 +37,22 @@ test('an unknown authorizer and a wrong super user are rejected with the right v
   const wrong = { 'authorizer.class.name': STANDARD, 'super.users': 'admin' };
   expect(() => create(wrong)).toThrow('write it as User:admin');
 });
+
+test.each([
+  ['ANONYMOUS', 'clusterAction', 'PLAINTEXT', 'true', true],
+  ['ANONYMOUS', 'clusterAction', 'PLAINTEXT', 'false', false],
+  ['ANONYMOUS', 'clusterAction', 'SSL', 'true', false],
+  ['ANONYMOUS', 'alter', 'PLAINTEXT', 'true', false],
+  ['alice', 'clusterAction', 'PLAINTEXT', 'true', false],
+] as const)(
+  'before the ACLs are loaded, %s may use %s with controllers on %s and allow.everyone=%s: %s',
+  (name, operation, protocol, allowsEveryone, isAllowed) => {
+    const authorizer = create({
+      'authorizer.class.name': STANDARD,
+      'listener.security.protocol.map': `CONTROLLER:${protocol},PLAINTEXT:PLAINTEXT`,
+      'allow.everyone.if.no.acl.found': allowsEveryone,
+    });
+    const client = { principal: { type: 'User', name }, clientHost: '10.0.0.1' };
+    expect(authorizer?.isAllowed(client, operation, CLUSTER)).toBe(isAllowed);
+  },
+);

@@ -105,11 +105,37 @@ describe('a signed token', () => {
     ['the claim scope of the token is invalid', () => provider.token({ scope: ['a', 'a'] })],
     ['missing required "iat" claim', () => provider.token({ iat: undefined })],
     ['the token is not signed, or not with a public key', () => unsignedToken(defaultClaims())],
+    ['missing required "exp" claim', () => provider.token({ exp: undefined })],
+    ['the claim scope of the token is invalid', () => provider.token({ scope: ' ' })],
     ['Invalid Compact JWS', () => 'secret'],
   ])('is rejected: %s', async (reason, token) => {
     const server = oauthBearer(world(SIGNED, provider.jwks)).createServer();
     expect(await authenticate(server, await token())).toBe(reason);
     expect(server.isComplete).toBe(false);
+  });
+
+  test('may have expired within the allowed clock skew', async () => {
+    const settings = { ...SIGNED, [`${PREFIX}.clock.skew.seconds`]: '7200' };
+    const server = oauthBearer(world(settings, provider.jwks)).createServer();
+    const token = await provider.token({ exp: defaultClaims().iat - 60, sub: ' alice ' });
+    expect(await authenticate(server, token)).toBe('User:alice');
+  });
+
+  test('is required if there are keys, even with the login module', async () => {
+    const server = oauthBearer(world({ ...SIGNED, ...UNSECURED }, provider.jwks)).createServer();
+    expect(await authenticate(server, unsignedToken(defaultClaims()))).toMatch('is not signed');
+  });
+
+  test('may have any audience and issuer if the settings allow it, with warnings', async () => {
+    const settings = {
+      [`${PREFIX}.jwks.endpoint.url`]: URL,
+      [`${PREFIX}.allow.unverified.audience`]: 'true',
+      [`${PREFIX}.allow.unverified.issuer`]: 'true',
+    };
+    const context = world(settings, provider.jwks);
+    const token = await provider.token({ aud: 'other', iss: 'other' });
+    expect(await authenticate(oauthBearer(context).createServer(), token)).toBe('User:alice');
+    expect(context.warnings).toHaveLength(2);
   });
 
   test('can contain the user in another claim', async () => {
@@ -165,6 +191,39 @@ describe('the keys of the identity provider', () => {
     expect(await login()).toBe('User:alice');
   });
 
+  test('are replaced after the refresh interval, so a revoked key stops working', async () => {
+    const context = world(SIGNED, provider.jwks);
+    const mechanism = oauthBearer(context);
+    const login = async () => authenticate(mechanism.createServer(), await provider.token());
+    await login();
+    context.jwks = stranger.jwks;
+    context.nowMs = 3_599_999;
+    await login();
+    expect(context.downloads).toBe(1);
+    context.nowMs += 1;
+    await login();
+    expect(await login()).toBe('the signature of the token is invalid');
+  });
+
+  test('are requested less and less often while the server is down', async () => {
+    const context = world({ ...SIGNED, [`${PREFIX}.jwks.endpoint.retry.backoff.max.ms`]: '400' });
+    const mechanism = oauthBearer(context);
+    const token = await provider.token();
+    const retriesAtMs: number[] = [];
+    for (; context.nowMs <= 1100; context.nowMs += 100) {
+      const { downloads } = context;
+      await authenticate(mechanism.createServer(), token);
+      if (context.nowMs > 0 && context.downloads > downloads) retriesAtMs.push(context.nowMs);
+    }
+    expect(retriesAtMs).toEqual([100, 300, 700, 1100]);
+  });
+
+  test('are not downloaded to check proposed settings', () => {
+    const context = world(SIGNED, provider.jwks);
+    oauthBearer({ ...context, isValidationOnly: true });
+    expect(context.downloads).toBe(0);
+  });
+
   test('can be in a file, which can change', async () => {
     const file = pathToFileURL('/keys.json').href;
     const context = world({ ...SIGNED, [`${PREFIX}.jwks.endpoint.url`]: file }, stranger.jwks);
@@ -192,6 +251,8 @@ describe('an unsecured token', () => {
     ['the token has expired', { exp: defaultClaims().iat - 1, iat: undefined }],
     ['the token has no expiration time', { exp: undefined }],
     ['the token is not valid yet', { iat: defaultClaims().iat + 600 }],
+    ['the token is not valid yet', { exp: defaultClaims().iat - 9, iat: defaultClaims().iat - 5 }],
+    ['the claim iat of the token is not a number', { iat: 'now' }],
     ['the token has no claim sub', { sub: ' ' }],
   ])('is rejected: %s', async (reason, claims) => {
     expect(await validate(unsignedToken({ ...defaultClaims(), ...claims }))).toBe(reason);
@@ -205,6 +266,21 @@ describe('an unsecured token', () => {
     expect(await validate(unsignedToken({ ...claims, scope: ['read', 'write'] }), settings)).toBe(
       'User:alice',
     );
+  });
+
+  test('can have other claims and a clock skew, as the login module says', async () => {
+    const options = [
+      'unsecuredValidatorPrincipalClaimName="user"',
+      'unsecuredValidatorScopeClaimName="roles"',
+      'unsecuredValidatorRequiredScope="read"',
+      'unsecuredValidatorAllowableClockSkewMs="7200000"',
+    ];
+    const settings = { 'sasl.jaas.config': `${LOGIN_MODULE} ${options.join(' ')};` };
+    const { iat } = defaultClaims();
+    for (const times of [{ exp: iat - 600 }, { iat: iat + 3600, exp: iat + 4000 }]) {
+      const token = unsignedToken({ user: 'eve', roles: 'read', ...times });
+      expect(await validate(token, settings)).toBe('User:eve');
+    }
   });
 
   test('is not one with a signature', async () => {
@@ -250,6 +326,18 @@ describe('the settings', () => {
   test.each<[RegExp, Readonly<Record<string, string>>]>([
     [/cannot verify OAUTHBEARER tokens: set sasl.oauthbearer.jwks.endpoint.url/, {}],
     [/needs sasl.oauthbearer.expected.audience/, { [`${PREFIX}.jwks.endpoint.url`]: URL }],
+    [
+      /needs sasl.oauthbearer.expected.issuer/,
+      { [`${PREFIX}.jwks.endpoint.url`]: URL, [`${PREFIX}.expected.audience`]: 'kafka' },
+    ],
+    [/cannot verify OAUTHBEARER tokens/, { 'sasl.jaas.config': 'OtherLoginModule required;' }],
+    [
+      /needs sasl.oauthbearer.jwks.endpoint.url/,
+      {
+        ...UNSECURED,
+        'sasl.server.callback.handler.class': 'a.OAuthBearerValidatorCallbackHandler',
+      },
+    ],
     [/must start with https:/, { ...SIGNED, [`${PREFIX}.jwks.endpoint.url`]: 'keys.json' }],
     [/no usable keys/, { ...SIGNED, [`${PREFIX}.jwks.endpoint.url`]: 'file:///keys.json' }],
     [/is org.example.Own, which/, { 'sasl.server.callback.handler.class': 'org.example.Own' }],

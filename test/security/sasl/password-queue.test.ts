@@ -38,6 +38,18 @@ test('clients with the same password share a check, which is dropped when all ha
   expect(ran).toEqual(['first', 'shared']);
 });
 
+test('after a check, other users go first, and then other addresses', async () => {
+  const { ran, add } = newQueue();
+  const attempts = ['bob a first', 'bob a second', 'bob b', 'alice a', 'carol c'];
+  await Promise.all(
+    attempts.map((id) => {
+      const [user = '', host = ''] = id.split(' ');
+      return add(id, user, host);
+    }),
+  );
+  expect(ran).toEqual(['bob a first', 'carol c', 'alice a', 'bob b', 'bob a second']);
+});
+
 test('a check that fails does not stop the queue', async () => {
   const { queue, add } = newQueue();
   const attempt = { user: 'bob', clientHost: 'a', signal: new AbortController().signal };

@@ -17,15 +17,19 @@ const NOW_MS = 1000;
 const TOKEN: DelegationToken = {
   tokenId: 'token-1',
   owner: 'User:alice',
-  requester: 'User:alice',
+  requester: 'User:admin',
   renewers: [],
   issueTimestampMs: 0n,
   maxTimestampMs: 9000n,
   expirationTimestampMs: 5000n,
 };
 
-function createServer(mechanism: ScramMechanism, token: DelegationToken): SaslServer {
-  const settings = testSettings({ 'delegation.token.secret.key': 'secret' }).ofListener('CLIENTS');
+function createServer(
+  mechanism: ScramMechanism,
+  token: DelegationToken,
+  key = 'secret',
+): SaslServer {
+  const settings = testSettings({ 'delegation.token.secret.key': key }).ofListener('CLIENTS');
   const context = {
     settings,
     clock: { wallMs: () => wallMs(NOW_MS) },
@@ -76,6 +80,13 @@ describe.each(SCRAM_MECHANISMS.map((mechanism) => [mechanism.name, mechanism] as
       await expect(authenticate(server, mechanism, 'wrong')).rejects.toThrow('wrong password');
       expect(server.isComplete).toBe(false);
       expect(() => server.principal).toThrow(InvariantError);
+    });
+
+    test('is unknown if it was deleted, or if the node has no secret key', async () => {
+      const withoutToken = createServer(mechanism, { ...TOKEN, tokenId: 'other' });
+      for (const server of [withoutToken, createServer(mechanism, TOKEN, '')]) {
+        await expect(authenticate(server, mechanism, SECRET)).rejects.toThrow('unknown delegation');
+      }
     });
 
     test('is rejected once it has expired', async () => {
