@@ -305,6 +305,14 @@ describe('DescribeTopicPartitions', () => {
   });
 });
 
+test.each([
+  [{ topicName: 'other', partitionIndex: 0 }, 'should contain the cursor topic'],
+  [{ topicName: 't', partitionIndex: -1 }, 'cursor partition must be valid'],
+])('DescribeTopicPartitions rejects the cursor %j', async (cursor, message) => {
+  const response = new Node().ask(DescribeTopicPartitions, { topics: [{ name: 't' }], cursor });
+  await expect(response).rejects.toThrow(message);
+});
+
 describe('DescribeConfigs', () => {
   const describeOne = async (node: Node, resourceType: number, resourceName: string) => {
     const resources = [{ resourceType, resourceName, configurationKeys: null }];

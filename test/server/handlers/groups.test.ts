@@ -214,6 +214,49 @@ describe('offsets', () => {
     ]);
   });
 
+  test('that a request names twice are fetched once, and only for their own group', async () => {
+    const node = await start();
+    const topics = [{ name: 'read', partitions: [offset(0, 5n), offset(1, 6n)] }];
+    await node.ask(OffsetCommit, 8, { groupId: 'g', topics });
+    const group = (groupId: string, ...lists: number[][]) => ({
+      groupId,
+      topics: lists.map((partitionIndexes) => ({ name: 'read', partitionIndexes })),
+    });
+    const { groups } = await node.ask(OffsetFetch, 8, {
+      groups: [group('g', [0, 0], [0]), group('h', [1]), group('g', [1])],
+    });
+    const offsets = (...values: bigint[]) => [
+      { partitions: values.map((committedOffset) => ({ committedOffset })) },
+    ];
+    expect(groups).toMatchObject([
+      { groupId: 'g', topics: offsets(5n, 6n) },
+      { groupId: 'h', topics: offsets(-1n) },
+    ]);
+  });
+
+  test('get the error of the group beside those of unknown partitions', async () => {
+    const node = await start();
+    await node.member('g');
+    const unknown = { errorCode: Errors.UNKNOWN_TOPIC_OR_PARTITION };
+    const topics = [
+      { name: 'nowhere', partitions: [offset(0, 1n)] },
+      { name: 'read', partitions: [offset(7, 1n), offset(0, 1n)] },
+    ];
+    const stranger = { groupId: 'g', memberId: 'stranger', generationIdOrMemberEpoch: 1 };
+    expect((await node.ask(OffsetCommit, 8, { ...stranger, topics })).topics).toMatchObject([
+      { partitions: [unknown] },
+      { partitions: [unknown, { errorCode: Errors.UNKNOWN_MEMBER_ID }] },
+    ]);
+    expect((await node.ask(OffsetDelete, 0, { groupId: 'g', topics })).topics).toMatchObject([
+      { partitions: [unknown] },
+      { partitions: [unknown, { errorCode: Errors.GROUP_SUBSCRIBED_TO_TOPIC }] },
+    ]);
+    expect(await node.ask(OffsetDelete, 0, { groupId: 'nobody', topics })).toMatchObject({
+      errorCode: Errors.GROUP_ID_NOT_FOUND,
+      topics: [],
+    });
+  });
+
   test('for unknown topics only do not create a group', async () => {
     const node = await start();
     const response = await node.ask(OffsetCommit, 8, {
@@ -341,6 +384,19 @@ describe('a coordinator', () => {
     await node.setLeader(NODE_ID);
     await node.broker.world.settle();
     expect(await committed(node)).toBe(5n);
+  });
+
+  test('that has moved returns one error for each group of a request', async () => {
+    const node = await start();
+    await node.setLeader(2);
+    const groupIds = ['g', 'h', 'g'];
+    const errors = ['g', 'h'].map((groupId) => ({ groupId, errorCode: Errors.NOT_COORDINATOR }));
+    const groups = groupIds.map((groupId) => ({ groupId, topics: null }));
+    expect([
+      (await node.ask(OffsetFetch, 8, { groups })).groups,
+      (await node.ask(DescribeGroups, 6, { groups: groupIds })).groups,
+      (await node.ask(DeleteGroups, 2, { groupsNames: groupIds })).results,
+    ]).toMatchObject([errors, errors, errors]);
   });
 
   test('returns COORDINATOR_NOT_AVAILABLE if too few replicas are in sync', async () => {
