@@ -17,7 +17,7 @@ const common = {
   // These packages are ES modules, which Jest cannot load unchanged.
   transform: { '^.+\\.ts$': swc, '/node_modules/(jose|unbash)/.+\\.js$': swc },
   transformIgnorePatterns: ['/node_modules/(?!(jose|unbash)/)'],
-  setupFiles: ['<rootDir>/test/support/fixed-seed.ts'],
+  setupFiles: ['<rootDir>/test/support/fixed-seed.ts', '<rootDir>/test/support/released-bytes.ts'],
   setupFilesAfterEnv: ['<rootDir>/test/support/equal-bytes.js'],
   // Each use of a global is slow in Jest's sandbox. These become local variables of every module.
   sandboxInjectedGlobals: ['Array', 'Map', 'Math', 'Number', 'Object', 'Set', 'String'],

@@ -78,8 +78,6 @@ export interface NodeOptions {
   readonly onCreated?: ((node: KafkaNode) => void) | undefined;
   /** Runs once the node is running, before it opens its fixed ports for clients. */
   readonly beforeClients?: ((node: KafkaNode) => Promise<void>) | undefined;
-  /** Overwrites buffers when they are released, so that tests find code that still reads them. */
-  readonly poisonsReleasedBuffers?: boolean;
 }
 
 export class KafkaNode implements TestableNode {
@@ -119,7 +117,7 @@ export class KafkaNode implements TestableNode {
   readonly #startupFailure = deferred<never>();
 
   private constructor(options: NodeOptions) {
-    const { settings, poisonsReleasedBuffers } = options;
+    const { settings } = options;
     const clock = guardedClock(options.platform.clock, (error) => this.#failStop(error));
     const platform = { ...options.platform, clock };
     this.#options = { ...options, platform };
@@ -134,7 +132,6 @@ export class KafkaNode implements TestableNode {
       {
         ...logManagerSettings(settings, platform.disk.descriptorLimit),
         dirs: this.#dirs.all,
-        poisonsReleasedBuffers,
         metadataOnlyDir: metadataOnlyDir(platform.disk, settings),
         cleaner: settings.get('log.cleaner.enable')
           ? { offload: platform.offload, settings }
@@ -167,7 +164,6 @@ export class KafkaNode implements TestableNode {
       observer: this.observer,
       addresses: new ClientAddresses(platform, settings),
       interceptor: options.interceptor,
-      poisonsReleasedBuffers: poisonsReleasedBuffers === true,
     });
     const ports = options.listeners.map(({ port }) => port);
     this.#listeners = new NodeListeners(platform, settings, this.#server, this.#tls, image, ports);

@@ -24,13 +24,11 @@ export interface StartNodeOptions {
   readonly onCreated?: ((node: KafkaNode) => void) | undefined;
   /** Runs once the node is running, before it opens its fixed ports for clients. */
   readonly beforeClients?: ((node: KafkaNode) => Promise<void>) | undefined;
-  /** Overwrites buffers when they are released, so that tests find code that still reads them. */
-  readonly poisonsReleasedBuffers?: boolean;
 }
 
 /** Rejects with an OperatorError if a setting is wrong, and like `KafkaNode.start`. */
 export async function startNode(options: StartNodeOptions): Promise<KafkaNode> {
-  const { platform, properties, localHost, poisonsReleasedBuffers } = options;
+  const { platform, properties, localHost } = options;
   const { log } = platform;
   const settings = new Settings(properties, platform);
   const listeners = readListeners(settings, localHost);
@@ -44,7 +42,6 @@ export async function startNode(options: StartNodeOptions): Promise<KafkaNode> {
     createObserver: options.createObserver,
     onCreated: options.onCreated,
     beforeClients: options.beforeClients,
-    poisonsReleasedBuffers: poisonsReleasedBuffers === true,
   });
 }
 

@@ -12,25 +12,29 @@ const KEPT_BUFFERS = 8;
 const MIN_KEPT_BYTES = 16 * 1024 * 1024;
 const MAX_KEPT_BYTES = 64 * 1024 * 1024;
 
-/** Released buffers can be filled with this byte, to reveal code that still uses them. */
-export const OVERWRITTEN = 0xdb;
+const OVERWRITTEN = 0xdb;
+let isOverwriting = false;
 
-export interface BufferPoolOptions {
-  /** Overwrites released buffers; for tests and simulation. */
-  readonly overwrites?: boolean;
+/**
+ * For tests and the simulator: from now on, this process overwrites bytes as soon as they become
+ * invalid. Otherwise code that still reads them fails only under load, when they are reused.
+ */
+export function overwriteReleasedBytes(): void {
+  isOverwriting = true;
+}
+
+/** Declares that nobody may read the bytes from `start` to `end` (exclusive) any more. */
+export function markReleased(buffer: Buffer, start: number, end: number): void {
+  // A large buffer stays as it is, because `keepRecords` does not copy records out of it.
+  if (isOverwriting && buffer.length <= LARGEST_KEPT_BYTES) buffer.fill(OVERWRITTEN, start, end);
 }
 
 /** All connections of a node share one pool. `allocatedBytes` is their total memory use. */
 export class BufferPool {
-  readonly overwrites: boolean;
   #allocatedBytes = 0;
   #freeBytes = 0;
   #maxFreeBytes = MIN_KEPT_BYTES;
   readonly #free = new Map<number, Buffer[]>();
-
-  constructor(options: BufferPoolOptions = {}) {
-    this.overwrites = options.overwrites === true;
-  }
 
   /** Total size of the buffers that are in use. */
   get allocatedBytes(): number {
@@ -51,9 +55,8 @@ export class BufferPool {
   release(buffer: Buffer): void {
     this.#allocatedBytes -= buffer.length;
     invariant(this.#allocatedBytes >= 0, 'a buffer was released twice');
-    // A large buffer stays as it is, because `keepRecords` does not copy records out of it.
     if (buffer.length > LARGEST_KEPT_BYTES) return;
-    if (this.overwrites) buffer.fill(OVERWRITTEN);
+    markReleased(buffer, 0, buffer.length);
     this.#freeBytes += buffer.length;
     const free = this.#free.get(buffer.length);
     if (free === undefined) this.#free.set(buffer.length, [buffer]);

@@ -10,7 +10,7 @@
  * never copied, and none more than a few times.
  */
 import { invariant } from '../base/invariant';
-import { type BufferPool, OVERWRITTEN } from './buffer-pool';
+import { type BufferPool, markReleased } from './buffer-pool';
 import { MalformedFrameError } from './errors';
 
 /** The maximum size of an incomplete frame that is copied in front of the next read. */
@@ -126,7 +126,6 @@ export class FrameAssembler {
       this.append(this.#shared.tail, 0, length);
       this.deliverPending();
     }
-    if (!this.#wasDirect) this.overwrite(length);
   }
 
   /** Pauses delivery until `resume`, like a sink that returns false. */
@@ -190,6 +189,7 @@ export class FrameAssembler {
         const body = at + LENGTH_BYTES;
         at = next;
         this.#isPaused = !this.#sink.onFrame(buffer, body, next);
+        markReleased(buffer, body, next);
       }
     } finally {
       this.#isDelivering = false;
@@ -252,11 +252,6 @@ export class FrameAssembler {
     this.#pending = undefined;
     this.#from = 0;
     this.#to = 0;
-  }
-
-  private overwrite(length: number): void {
-    if (!this.#pool.overwrites) return;
-    this.#shared.whole.fill(OVERWRITTEN, 0, HEADROOM_BYTES + length);
   }
 }
 

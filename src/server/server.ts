@@ -78,8 +78,6 @@ export interface ServerOptions extends Pick<Platform, 'getDefaultUser'> {
   readonly addresses?: ClientAddresses;
   /** Set only if the broker runs with test helpers. */
   readonly interceptor?: RequestInterceptor | undefined;
-  /** Overwrites buffers when they are released, so that tests find code that still reads them. */
-  readonly poisonsReleasedBuffers?: boolean;
 }
 
 export interface ListenerOptions {
@@ -113,9 +111,7 @@ export class Server {
   #isClosed = false;
 
   constructor(private readonly options: ServerOptions) {
-    const { clock, logger, registry, limits, poisonsReleasedBuffers } = options;
-    const overwrites = poisonsReleasedBuffers === true;
-    const requestBuffers = new BufferPool({ overwrites });
+    const { clock, logger, registry, limits } = options;
     this.#requestMemory = new RequestMemoryPool(clock, limits.maxQueuedBytes, limits.maxFrameBytes);
     this.#dispatcher = new Dispatcher(
       registry,
@@ -130,10 +126,10 @@ export class Server {
       network: options.network,
       dispatcher: this.#dispatcher,
       readBuffer: new SharedBuffer(),
-      requestBuffers,
+      requestBuffers: new BufferPool(),
       requestMemory: this.#requestMemory,
       responseBatch: new ResponseBatch(clock),
-      responseBuffers: new BufferPool({ overwrites }),
+      responseBuffers: new BufferPool(),
       minZeroCopyBytes: limits.minZeroCopyBytes ?? Number.POSITIVE_INFINITY,
       maxRequestBytes: limits.maxFrameBytes,
       maxResponseBytes: () => this.#maxResponseBytes,

@@ -24,8 +24,6 @@ export interface StorageSettings {
   /** How many `.log` files may be open. */
   readonly maxOpenFiles?: number | undefined;
   readonly backgroundWrites?: BackgroundWriteMode | undefined;
-  /** For simulations: see `BufferPoolOptions.overwrites`. */
-  readonly poisonsReleasedBuffers?: boolean | undefined;
 }
 
 export interface StorageContextOptions extends StorageSettings {
@@ -72,10 +70,7 @@ export class StorageContext {
     this.openFiles = new OpenFiles(this.disk, options.maxOpenFiles ?? MAX_OPEN_FILES);
     this.#stopClosingFiles = this.disk.onShortage(() => this.openFiles.closeAll());
     this.indexes = new IndexCache(this.disk, INDEX_CACHE_BYTES);
-    this.backgroundWrites = new BackgroundWrites(
-      options.poisonsReleasedBuffers === true,
-      options.backgroundWrites,
-    );
+    this.backgroundWrites = new BackgroundWrites(options.backgroundWrites);
     this.readBuffer = new ReadBuffer();
     this.pageCache = this.disk.hasPageCache ? new PageCache(this.clock) : undefined;
     this.#deletion = new DelayedDeletion(this.disk, this.clock, this.log);

@@ -15,7 +15,7 @@ test.each([
   [16, true],
   [17, false],
 ])('kept records of %i MiB survive the release of their buffer (reused: %s)', (size, isReused) => {
-  const pool = new BufferPool({ overwrites: true });
+  const pool = new BufferPool();
   const buffer = pool.allocate(size * MIB).fill(1);
   const kept = keepRecords(buffer.subarray(0, 3));
   pool.release(buffer);
@@ -35,8 +35,8 @@ test.each([
   expect(allocateMany().filter((buffer) => released.includes(buffer)).length).toBe(keptCount);
 });
 
-test('released buffers can be overwritten, to reveal code that still uses them', () => {
-  const pool = new BufferPool({ overwrites: true });
+test('in tests, released buffers are overwritten, to reveal code that still uses them', () => {
+  const pool = new BufferPool();
   const buffer = pool.allocate(10).fill(1);
   pool.release(buffer);
   expect(buffer.includes(1)).toBe(false);

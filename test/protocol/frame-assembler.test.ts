@@ -15,7 +15,7 @@ const MAX_FRAME_BYTES = 100 * 1024 * 1024;
 /** An assembler on a simulated connection. It keeps the delivered frames. */
 class Harness {
   readonly frames: Buffer[] = [];
-  readonly slabs = new BufferPool({ overwrites: true });
+  readonly slabs = new BufferPool();
   readonly shared = new SharedBuffer();
   readonly assembler = new FrameAssembler(
     { shared: this.shared, buffers: this.slabs, maxFrameBytes: MAX_FRAME_BYTES },
@@ -197,20 +197,21 @@ test('releases the buffer if the connection is closed while handling a buffered 
   expect(harness.slabs.allocatedBytes).toBe(0);
 });
 
-test('can overwrite a frame after it was handled', () => {
+test('in tests, a frame is overwritten as soon as it was handled', () => {
   const shared = new SharedBuffer();
   let lent: Buffer = Buffer.alloc(0);
   const assembler = new FrameAssembler(
-    { shared, buffers: new BufferPool({ overwrites: true }), maxFrameBytes: 1000 },
+    { shared, buffers: new BufferPool(), maxFrameBytes: 1000 },
     {
       onFrame: (buffer, start, end) => {
+        expect(lent).toEqual(Buffer.alloc(lent.length, 0xdb));
         lent = buffer.subarray(start, end);
         expect(lent).toEqual(body(10));
         return true;
       },
     },
   );
-  const bytes = framed(body(10));
+  const bytes = Buffer.concat([framed(body(10)), framed(body(10))]);
   assembler.buffer().set(bytes);
   assembler.onReceived(bytes.length);
   expect(lent).toEqual(Buffer.alloc(10, 0xdb));

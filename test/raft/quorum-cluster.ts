@@ -186,7 +186,6 @@ export class QuorumCluster {
         maxQueuedBytes: 256 * 1024 * 1024,
         maxIdleMs: 600_000,
       },
-      poisonsReleasedBuffers: true,
     });
     server.start(services);
     const listener = {

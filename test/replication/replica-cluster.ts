@@ -267,7 +267,6 @@ export class ReplicaNode {
         maxIdleMs: 600_000,
         minZeroCopyBytes: zeroCopy.minBytes,
       },
-      poisonsReleasedBuffers: true,
     });
     this.#server.start({ ...this.services, apiVersionManager: advertised });
     const listener = {

@@ -6,6 +6,7 @@ import { MetadataQuorum } from '../../src/broker/metadata-quorum';
 import { startNode } from '../../src/broker/start-node';
 import { ELIGIBLE_LEADER_REPLICAS_VERSION } from '../../src/metadata/features';
 import type { Disk, Platform } from '../../src/platform/platform';
+import { overwriteReleasedBytes } from '../../src/protocol/buffer-pool';
 import { uuidOf } from '../../src/protocol/uuid';
 import { withFastDefaults } from '../../src/settings/differences';
 import { createObserver } from '../../src/tools/observer/observer';
@@ -32,6 +33,9 @@ const FAST_FAILOVER = [
   ['offsets.topic.num.partitions', String(OFFSETS_PARTITIONS)],
   ['transaction.state.log.num.partitions', '3'],
 ] as const;
+
+// `npm run simulate` runs without Jest, whose setup does this for all tests.
+overwriteReleasedBytes();
 
 /** The functions that get a node's metadata log, by the disk of the process. */
 const watchers = new WeakMap<Disk, (metadataLog: MetadataLog) => void>();
@@ -77,7 +81,6 @@ export const startBrokerNode: StartNode = async (platform, nodeId, scenario, ope
       ...(flushes(scenario) ? [['log.flush.interval.messages', '1'] as const] : []),
     ]),
     localHost: () => host,
-    poisonsReleasedBuffers: true,
   });
   const isBroker = isSingleNode || layoutOf(scenario).roles[nodeId - 1] !== 'controller';
   const internals = {

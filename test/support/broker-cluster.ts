@@ -255,7 +255,6 @@ export class BrokerCluster {
       platform,
       properties,
       localHost: () => hostOf(node.id),
-      poisonsReleasedBuffers: true,
     });
   }
 

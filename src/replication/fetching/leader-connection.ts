@@ -6,6 +6,7 @@ import type { Clock } from '../../platform/platform';
 import type { RequestDraft, ResponseOf } from '../../protocol/api';
 import { Fetch } from '../../protocol/apis/fetch';
 import { ListOffsets } from '../../protocol/apis/list-offsets';
+import { markReleased } from '../../protocol/buffer-pool';
 import { Errors } from '../../protocol/errors';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../storage/log/log';
 import { FINAL_EPOCH, INVALID_SESSION_ID } from '../fetch-session-epochs';
@@ -106,6 +107,7 @@ export class LeaderConnection {
     channel: Channel,
     partitions: readonly FetchPartition[] = [],
   ): Promise<Response | undefined> {
+    markReleased(this.#buffer, 0, this.#buffer.length);
     const { session, waitMs, settings, metadataVersion } = this.#options;
     const withoutSession = { sessionId: INVALID_SESSION_ID, sessionEpoch: FINAL_EPOCH };
     const data = session?.nextRequest() ?? {

@@ -15,16 +15,10 @@ export type BackgroundWriteMode = 'auto' | 'always' | 'never';
 /** The state that the write queues of all logs share. */
 export class BackgroundWrites {
   /** For the copies of the batches. */
-  readonly buffers: BufferPool;
+  readonly buffers = new BufferPool();
   readonly #running = new Set<Promise<void>>();
 
-  /** `overwrites` is that of `BufferPoolOptions`. */
-  constructor(
-    overwrites: boolean,
-    readonly mode: BackgroundWriteMode = 'auto',
-  ) {
-    this.buffers = new BufferPool({ overwrites });
-  }
+  constructor(readonly mode: BackgroundWriteMode = 'auto') {}
 
   /** Whether another thread should write an append of this size to the file. */
   isPreferred(file: DiskFile, bytes: number): boolean {

@@ -78,7 +78,7 @@ async function connected(minZeroCopyBytes: number) {
   const closed = once(socket, 'close');
   const link = await accepted;
   await listening.close();
-  const responseBuffers = new BufferPool({ overwrites: true });
+  const responseBuffers = new BufferPool();
   const options = { clock: { nextTurn: setImmediate }, responseBuffers, minZeroCopyBytes };
   const state = { isComplete: false, hasFailed: false };
   const queue: SendQueue = new SendQueue(link, options, (error) => {

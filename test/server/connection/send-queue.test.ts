@@ -37,7 +37,7 @@ test.each([
   const property = fc.asyncProperty(
     fc.array(part, { minLength: 6, maxLength: 10 }),
     async (parts) => {
-      const buffers = new BufferPool({ overwrites: true });
+      const buffers = new BufferPool();
       let released = 0;
       const listening = await network.listen({ host: HOST, port: 0 }, (link) => {
         const endIfSent = (): void => {

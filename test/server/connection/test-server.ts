@@ -111,7 +111,6 @@ export async function setUp(limits: Partial<ServerLimits> = {}, isStarted = true
     logger: node.log,
     registry: new Registry(handlers),
     limits: { ...LIMITS, ...limits },
-    poisonsReleasedBuffers: true,
   });
   const start = () => server.start({ clock: node.clock, settings: testSettings() } as Services);
   if (isStarted) start();

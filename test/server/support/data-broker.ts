@@ -148,7 +148,6 @@ export class DataBroker {
         maxIdleMs: 600_000,
         minZeroCopyBytes: zeroCopy.minBytes,
       },
-      poisonsReleasedBuffers: true,
     });
     this.server.start(this.services);
   }

@@ -148,7 +148,7 @@ test.each([
     const file = disk.open('/file', 'create');
     const choices = [false, true].map((isBusy) => {
       disk.prefersBackground = isBusy;
-      return new BackgroundWrites(false, mode).isPreferred(file, 100);
+      return new BackgroundWrites(mode).isPreferred(file, 100);
     });
     expect(choices).toEqual(expected);
   },

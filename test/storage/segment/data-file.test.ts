@@ -170,7 +170,7 @@ describe('while another thread writes', () => {
   async function startWriting(mode: BackgroundWriteMode = 'always') {
     const disk = new FaultyDisk();
     disk.prefersBackground = true;
-    const background = new BackgroundWrites(true, mode);
+    const background = new BackgroundWrites(mode);
     const openFiles = new OpenFiles(disk, 10);
     const file = written('/a', openFiles);
     const append = (text: string) => file.append(bytes(text), background);
