@@ -45,12 +45,15 @@ export class TimeSlicedScheduler implements TaskScheduler {
 
   #runSlice(): void {
     const untilMs = this.#clock.preciseMs() + SLICE_MS;
-    while (this.#jobs.length > 0 && this.#clock.preciseMs() < untilMs) {
+    // The time is checked last, so that each slice makes progress.
+    while (this.#jobs.length > 0) {
       const job = this.#jobs[0];
       invariant(job !== undefined, 'there is a job');
-      if (this.#isFinished(job, untilMs)) continue;
-      this.#jobs.push(job);
-      this.#jobs.shift();
+      if (!this.#isFinished(job, untilMs)) {
+        this.#jobs.push(job);
+        this.#jobs.shift();
+      }
+      if (this.#clock.preciseMs() >= untilMs) return;
     }
   }
 
