@@ -11,6 +11,7 @@ import { uuidOf } from '../../src/protocol/uuid';
 import { withFastDefaults } from '../../src/settings/differences';
 import { createObserver } from '../../src/tools/observer/observer';
 import { singleNodeProperties } from '../support/single-node-properties';
+import { useTinyTurns } from '../support/tiny-turns';
 import { patch } from './planted/planted-bug';
 import { type ClusterLayout, OFFSETS_PARTITIONS } from './world/cluster-layout';
 import type { MetadataLog } from './world/metadata-replay';
@@ -63,6 +64,7 @@ patch(MetadataQuorum, 'open', (open) => (options) => {
  */
 export const startBrokerNode: StartNode = async (platform, nodeId, scenario, opened) => {
   if (opened !== undefined) watchers.set(platform.disk, opened);
+  if (scenario.hasTinyTurns) useTinyTurns(platform.clock);
   const host = nodeName(nodeId);
   const isSingleNode = scenario.nodes === 1;
   if (!isSingleNode) await format(platform, nodeId, scenario);

@@ -162,7 +162,7 @@ async function findPlantedBugs(run: Run, sampleSeed: string | undefined): Promis
  */
 async function cover(run: Run, focus: Focus): Promise<string> {
   for (let seed = FIRST_COVER_SEED; seed < FIRST_COVER_SEED + MAX_COVER_SEEDS; seed += 1) {
-    await run.world(worldOf(seed, { nodes: 3, focus }));
+    await run.world(worldOf(seed, { nodes: 3, focus, tinyTurnsProbability: 0 }));
     if (run.missingEvents(focus).length === 0)
       return `all event types were covered by seed ${seed}`;
   }

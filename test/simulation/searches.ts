@@ -28,6 +28,7 @@ export function plantedWorld(plant: PlantedBug, seed: number): WorldOptions {
     nodes: plant.nodes,
     focus: plant.focus,
     consumerGroupProbability: plant.needsConsumerGroup ? 1 : 0,
+    tinyTurnsProbability: 0,
   };
   const scenario = drawScenario(new RandomStream(seed, 'scenario'), limits);
   return {

@@ -8,8 +8,10 @@ import { ListOffsets } from '../../../src/protocol/apis/list-offsets';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { type ErrorCode, Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
+import { readAllRecords } from '../../../src/protocol/records/record';
 import { appendTransactionMarker } from '../../../src/replication/partition/transaction-marker';
 import { LATEST_TIMESTAMP } from '../../../src/storage/log/log';
+import { useTinyTurns } from '../../support/tiny-turns';
 import { DataBroker } from '../support/data-broker';
 import type { RawClient } from '../support/raw-client';
 
@@ -325,4 +327,45 @@ test.each([
   expect(client.isClosed).toBe(true);
   const reasons = node.machine.lines.map(({ fields }) => `${fields.reason}`);
   expect(reasons.filter((reason) => /acks=0/.test(reason))).toEqual([expect.stringMatching(why)]);
+});
+
+describe('a Produce request that takes several turns appends each batch unchanged', () => {
+  test.each([
+    { kind: 'outside a transaction', transactionalId: null, earlierCount: 0 },
+    { kind: 'that starts a transaction', transactionalId: 'orders', earlierCount: 0 },
+    { kind: 'that continues a transaction', transactionalId: 'orders', earlierCount: 1 },
+  ])('$kind', async ({ transactionalId, earlierCount }) => {
+    const { node, client } = await broker();
+    const indexes = [2, 0, 1];
+    if (earlierCount > 0) await produce(node, client, { indexes });
+    useTinyTurns(node.machine.clock);
+    const producer = { producerId: PRODUCER_ID, producerEpoch: 0, baseSequence: earlierCount };
+    const options = { ...producer, isTransactional: transactionalId !== null };
+    const partitionData = indexes.map((index) => ({
+      index,
+      records: buildBatch([{ timestamp: 1000, value: `for ${index}` }], options),
+    }));
+    const request = {
+      ...requestOf({}),
+      transactionalId,
+      topicData: [{ name: 't', partitionData }],
+    };
+    const response = await node.ask(client, Produce, LATEST, request);
+    expect(responsesOf(response)).toMatchObject(
+      indexes.map((index) => ({ index, errorCode: Errors.NONE, baseOffset: earlierCount })),
+    );
+
+    const fetchOffset = BigInt(earlierCount);
+    const partitions = indexes.map((partition) => ({
+      partition,
+      fetchOffset,
+      partitionMaxBytes: 1e6,
+    }));
+    const fetch = fetchRequest({ isolationLevel: 0, topics: [{ topic: 't', partitions }] });
+    const { responses } = await node.ask(client, Fetch, LATEST, fetch);
+    const values = responses[0]?.partitions.map(({ records }) =>
+      readAllRecords(records as Buffer).map(({ value }) => String(value)),
+    );
+    expect(values).toEqual([['for 2'], ['for 0'], ['for 1']]);
+  });
 });

@@ -23,6 +23,8 @@ export interface ProducerPlan {
   readonly maxPadding: number;
   readonly maxPauseMs: number;
   readonly compression: CompressionType;
+  /** Each request starts with an unknown partition, so its records may need a second turn. */
+  readonly addsUnknownPartition?: boolean;
 }
 
 interface Batch {
@@ -34,6 +36,7 @@ interface Batch {
 
 const PRODUCE_VERSION = 9;
 const ACKS_ALL = -1;
+const UNKNOWN_PARTITION = { index: -1, records: null };
 
 export class SimulatedProducer extends FinishingClient {
   readonly #platform: Platform;
@@ -96,15 +99,17 @@ export class SimulatedProducer extends FinishingClient {
   }
 
   async #deliver(batches: readonly Batch[]): Promise<void> {
-    const { topic } = this.#plan;
+    const { topic, addsUnknownPartition } = this.#plan;
     const { partition } = batches[0] as Batch;
+    const others = addsUnknownPartition ? [UNKNOWN_PARTITION] : [];
     await deliver(this.#cluster, { topic, partition }, batches, async (channel, batch) => {
+      const partitionData = [...others, { index: partition, records: batch.bytes }];
       const answer = await channel.request(Produce, PRODUCE_VERSION, {
         acks: ACKS_ALL,
         timeoutMs: 5000,
-        topicData: [{ name: topic, partitionData: [{ index: partition, records: batch.bytes }] }],
+        topicData: [{ name: topic, partitionData }],
       });
-      const result = answer.responses[0]?.partitionResponses[0];
+      const result = answer.responses[0]?.partitionResponses[others.length];
       if (result === undefined) throw new Error('Produce returned no result for the partition');
       this.#take(batch, result.errorCode, result.baseOffset);
     });

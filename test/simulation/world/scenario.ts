@@ -40,6 +40,8 @@ export interface Scenario {
    * The usual maximum duration of a write on another thread. If unset, all writes are synchronous.
    */
   readonly writeUs?: number | undefined;
+  /** Nodes end each turn as early as they can, as they do with large requests. */
+  readonly hasTinyTurns?: boolean;
   readonly safetyMs: number;
   readonly meanFaultGapMs: number;
   /** The layout of a cluster. By default, that of `defaultLayout`. */
@@ -72,6 +74,8 @@ export interface ScenarioLimits {
   readonly maxAdmins: number;
   readonly maxTransactors: number;
   readonly hasCompaction?: boolean;
+  /** The probability of tiny turns; 0 by default. */
+  readonly tinyTurnsProbability?: number;
   /** The probability of a group with the consumer protocol; 0 by default. */
   readonly consumerGroupProbability?: number;
   /** The probability of a share group, and separately of a streams group; 0 by default. */
@@ -88,13 +92,20 @@ export const DEFAULT_LIMITS: ScenarioLimits = {
   maxAdmins: 1,
   maxTransactors: 3,
   consumerGroupProbability: 0.5,
+  tinyTurnsProbability: 0.3,
   minSafetyMs: 10_000,
   maxSafetyMs: 40_000,
 };
 
 export function drawScenario(rng: RandomStream, limits: ScenarioLimits): Scenario {
-  const scenario = { ...drawClients(rng, limits), hasPageCache: rng.chance(0.5) };
-  return rng.chance(0.5) ? { ...scenario, writeUs: rng.pick([500, 20_000]) } : scenario;
+  let scenario: Scenario = { ...drawClients(rng, limits), hasPageCache: rng.chance(0.5) };
+  if (rng.chance(0.5)) scenario = { ...scenario, writeUs: rng.pick([500, 20_000]) };
+  return rng.chance(limits.tinyTurnsProbability ?? 0) ? withTinyTurns(scenario) : scenario;
+}
+
+function withTinyTurns(scenario: Scenario): Scenario {
+  const producers = scenario.producers.map((plan) => ({ ...plan, addsUnknownPartition: true }));
+  return { ...scenario, producers, hasTinyTurns: true };
 }
 
 function drawClients(rng: RandomStream, limits: ScenarioLimits): Scenario {
