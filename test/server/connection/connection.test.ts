@@ -1,3 +1,4 @@
+import { InvariantError } from '../../../src/base/invariant';
 import { DescribeCluster } from '../../../src/protocol/apis/describe-cluster';
 import { Fetch } from '../../../src/protocol/apis/fetch';
 import { Heartbeat } from '../../../src/protocol/apis/heartbeat';
@@ -5,6 +6,7 @@ import { SyncGroup } from '../../../src/protocol/apis/sync-group';
 import { withDefaults } from '../../../src/protocol/codec/codec';
 import { ApiError, Errors } from '../../../src/protocol/errors';
 import type { InFlightRequest } from '../../../src/server/connection/in-flight-request';
+import { RequestMemoryPool } from '../../../src/server/connection/memory-pool';
 import { type RawClient, requestBytes } from '../support/raw-client';
 import { heartbeat, heartbeatBytes, ids, setUp, sync } from './test-server';
 
@@ -456,3 +458,96 @@ test('a listener that opens while the server closes is closed again', async () =
 const never = (): never => {
   throw new Error('nobody connects');
 };
+
+test('closing a listener closes its connections, and only those', async () => {
+  const { world, server, connect } = await setUp();
+  const client = await connect();
+  await world.outcome(server.closeListener('OTHER'));
+  const later = await connect();
+  expect([client.isClosed, later.isClosed]).toEqual([false, false]);
+  await world.outcome(server.closeListener('PLAINTEXT'));
+  const refused = await connect();
+  expect([client.isClosed, later.isClosed, refused.isOpen]).toEqual([true, true, false]);
+});
+
+test('after closeAfterResponse(), a client gets that response and no other', async () => {
+  const { world, server, pending, executed, connect } = await setUp();
+  const client = await connect();
+  // This client does not close its side.
+  const ended = jest.spyOn(client, 'ended').mockImplementation(() => undefined);
+  const correlationId = sync(client, 'last');
+  heartbeat(client, 'ignored');
+  await world.advance(3000);
+  pending[0]?.context.closeAfterResponse();
+  await world.advance(3000);
+  pending[0]?.respond();
+  await world.advance(100);
+  expect([ids(client), executed]).toEqual([[correlationId], ['last']]);
+  expect(ended).toHaveBeenCalledTimes(1);
+  expect(server.connectionCount).toBe(1);
+  await world.advance(2000);
+  expect(server.connectionCount).toBe(0);
+});
+
+test('a connection is not idle while it receives requests or gets responses', async () => {
+  const { world, pending, connect } = await setUp({ maxIdleMs: 5000 });
+  const client = await connect();
+  await world.advance(4000);
+  heartbeat(client, 'silent');
+  await world.advance(4000);
+  sync(client, 'g');
+  await world.advance(4000);
+  pending[0]?.respond();
+  await world.advance(4000);
+  expect(client.isClosed).toBe(false);
+  await world.advance(2100);
+  expect(client.isClosed).toBe(true);
+});
+
+test('under memory pressure, a connection whose request has stalled is closed', async () => {
+  const { world, connect } = await setUp({ maxQueuedBytes: 4096 });
+  const beginRequest = async () => {
+    const client = await connect();
+    client.link.write(heartbeatBytes('g'.repeat(5000), 1).subarray(0, 2000));
+    await world.advance(10);
+    return client;
+  };
+  const first = await beginRequest();
+  await world.advance(3000);
+  expect(first.isClosed).toBe(false);
+  const second = await beginRequest();
+  await world.advance(3000);
+  expect([first.isClosed, second.isClosed]).toEqual([true, false]);
+});
+
+test('a closed connection gives its memory back', async () => {
+  const { world, server, connect } = await setUp();
+  const client = await connect();
+  const [connection] = server.connections;
+  const remove = jest.spyOn(RequestMemoryPool.prototype, 'remove');
+  client.link.destroy();
+  await world.advance(10);
+  expect(remove.mock.calls.map(([user]) => user === connection)).toEqual([true]);
+  remove.mockRestore();
+});
+
+test('a connection is closed if the file of its response cannot be read', async () => {
+  const { world, fetches, connect } = await setUp();
+  const client = await connect();
+  client.send(Fetch, 12, withDefaults(Fetch.request, { topics: [] } as never) as never);
+  await world.advance(10);
+  const file = { read: () => 0, loadBytes: () => undefined };
+  const slice = { file, position: 0, length: 100_000, release: jest.fn() };
+  fetches[0]?.(slice);
+  await world.advance(10);
+  expect([client.isClosed, ids(client)]).toEqual([true, []]);
+  expect(slice.release).toHaveBeenCalledTimes(1);
+});
+
+test('a failed invariant in a handler stops the node', async () => {
+  const { world, pending, connect } = await setUp();
+  sync(await connect(), 'g');
+  await world.advance(10);
+  pending[0]?.fail(new InvariantError('the state is wrong'));
+  await expect(world.advance(10)).rejects.toThrow('the state is wrong');
+});

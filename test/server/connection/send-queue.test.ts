@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { connect } from 'node:net';
 import fc from 'fast-check';
+import { deferred } from '../../../src/base/deferred';
 import { silentLogger } from '../../../src/platform/logging/logger';
 import { nodeNetwork } from '../../../src/platform/network/node-network';
 import type { Link } from '../../../src/platform/platform';
@@ -114,4 +115,52 @@ test.each([50, 300_000])('a last flush sends %i bytes at once, and only once', a
   expect(tryWrite).toHaveReturnedWith(length);
   await new Promise(setImmediate);
   expect(tryWrite).toHaveBeenCalledTimes(1);
+});
+
+describe('a file that cannot be sent ends the queue, and everything is released', () => {
+  const error = new Error('the disk has failed');
+  const fail = (): never => {
+    throw error;
+  };
+
+  test.each<[string, Partial<FileSlice['file']>, Partial<Link>, RegExp]>([
+    ['it was truncated', { read: () => 5 }, {}, /truncated/],
+    ['reading fails', { read: fail }, {}, /disk has failed/],
+    ['loading fails', { loadBytes: () => Promise.reject(error) }, {}, /disk has failed/],
+    ['sending without a copy fails', {}, { trySendFile: fail }, /disk has failed/],
+  ])('if %s', async (_, file, link, message) => {
+    const [write, release, onSent] = [jest.fn(), jest.fn(), jest.fn()];
+    const buffers = new BufferPool();
+    const queue = new SendQueue({ ...link, write } as Link, optionsWith(buffers), onSent);
+    const slice: FileSlice = { file: { ...FILE, ...file }, position: 7, length: 20_000, release };
+    queue.add([slice, SOURCE.subarray(0, 10), { ...slice, file: FILE } as FileSlice]);
+    queue.flush();
+    await new Promise(setImmediate);
+    expect(onSent.mock.calls).toMatchObject([[{ message: expect.stringMatching(message) }]]);
+    expect(write).not.toHaveBeenCalled();
+    expect(release).toHaveBeenCalledTimes(2);
+    expect(buffers.allocatedBytes).toBe(0);
+  });
+});
+
+test('a slice is read only after it was loaded, and later parts wait for it', async () => {
+  const loading = deferred<void>();
+  const loadBytes = jest.fn(() => loading.promise);
+  const written: Buffer[] = [];
+  const tryWrite = (bytes: Uint8Array, start: number, end: number): number => {
+    written.push(Buffer.from(bytes.subarray(start, end)));
+    return end - start;
+  };
+  const queue = new SendQueue({ tryWrite } as Link, optionsWith(new BufferPool()), () => undefined);
+  const file = { ...FILE, loadBytes };
+  const slice: FileSlice = { file, position: 10, length: 20_000, release: () => undefined };
+  queue.add([SOURCE.subarray(0, 10), slice, SOURCE.subarray(20_010, 20_020)]);
+  queue.flush();
+  queue.flush();
+  expect(written).toEqual([SOURCE.subarray(0, 10)]);
+  expect(loadBytes.mock.calls).toEqual([[10, 20_010]]);
+  loading.resolve();
+  await new Promise(setImmediate);
+  expect(Buffer.concat(written)).toEqual(SOURCE.subarray(0, 20_020));
+  expect(queue.isEmpty).toBe(true);
 });

@@ -1,3 +1,4 @@
+import { deferred } from '../../../src/base/deferred';
 import { metadataRecord } from '../../../src/metadata/records/metadata-record';
 import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import { AddPartitionsToTxn } from '../../../src/protocol/apis/add-partitions-to-txn';
@@ -5,9 +6,11 @@ import { DescribeTransactions } from '../../../src/protocol/apis/describe-transa
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
 import { ListTransactions } from '../../../src/protocol/apis/list-transactions';
 import { WriteTxnMarkers } from '../../../src/protocol/apis/write-txn-markers';
-import { Errors } from '../../../src/protocol/errors';
+import { type ErrorCode, Errors } from '../../../src/protocol/errors';
+import { testSettings } from '../../support/settings';
 import { idOf } from '../support/data-broker';
 import { GroupBroker, OFFSETS_TOPIC } from '../support/group-broker';
+import { decodeRawResponse } from '../support/raw-client';
 import { fetchValues, storedOffset, TransactionClient } from '../support/transaction-client';
 
 const TRANSACTIONS_TOPIC = '__transaction_state';
@@ -31,6 +34,11 @@ async function startProducer(node: GroupBroker, transactionalId?: string) {
   const client = new TransactionClient(node, transactionalId);
   expect(await client.init()).toMatchObject({ errorCode: 0 });
   return client;
+}
+
+function setVerification({ broker }: GroupBroker, isEnabled: boolean): void {
+  const settings = testSettings({ 'transaction.partition.verification.enable': isEnabled });
+  Object.assign(broker.services, { settings });
 }
 
 describe('FindCoordinator', () => {
@@ -176,8 +184,7 @@ describe('offsets in a transaction', () => {
     'are rejected with a negative epoch (verification: %s)',
     async (isVerified) => {
       const node = await start();
-      const settings = { transactionPartitionVerificationEnable: isVerified };
-      Object.assign(node.broker.services.settings, settings);
+      setVerification(node, isVerified);
       const client = await startProducer(node);
       for (const producerEpoch of [-1, -5, -32_768]) {
         client.producerEpoch = producerEpoch;
@@ -450,4 +457,110 @@ describe('a coordinator', () => {
     expect((await fetchValues(node, 't', 1)).aborted).toMatchObject([{ firstOffset: 0 }]);
     expect(await client.produce(12, 't', 0, 'b')).toBe(Errors.INVALID_PRODUCER_EPOCH);
   });
+});
+
+test('without verification, only clients of version 2 make the broker ask', async () => {
+  const node = await start();
+  setVerification(node, false);
+  const client = await startProducer(node);
+  const addOrVerify = jest.spyOn(node.transactions.verifier, 'addOrVerify');
+  expect([await client.produce(11, 't', 0, 'a'), await client.commitOffset(4, 'g', 5n)]).toEqual([
+    0, 0,
+  ]);
+  expect(addOrVerify).not.toHaveBeenCalled();
+  expect([await client.produce(12, 't', 1, 'b'), await client.commitOffset(5, 'h', 6n)]).toEqual([
+    0, 0,
+  ]);
+  const producer = { transactionalId: 'tx', producerId: client.producerId, producerEpoch: 0 };
+  expect(addOrVerify.mock.calls).toEqual([
+    ['add', producer, [{ topic: 't', partition: 1 }]],
+    ['add', producer, [{ topic: OFFSETS_TOPIC, partition: node.groups.partitionFor('h') }]],
+  ]);
+});
+
+test('TxnOffsetCommit reports a failed verification in a way that the client knows', async () => {
+  const node = await start();
+  const client = await startProducer(node);
+  const addOrVerify = jest.spyOn(node.transactions.verifier, 'addOrVerify');
+  for (const [version, failure, expected] of [
+    [1, Errors.NETWORK_EXCEPTION, Errors.COORDINATOR_NOT_AVAILABLE],
+    [2, Errors.NETWORK_EXCEPTION, Errors.COORDINATOR_LOAD_IN_PROGRESS],
+    [3, Errors.TRANSACTION_ABORTABLE, Errors.INVALID_TXN_STATE],
+    [4, Errors.TRANSACTION_ABORTABLE, Errors.TRANSACTION_ABORTABLE],
+    [5, Errors.PRODUCER_FENCED, Errors.INVALID_PRODUCER_EPOCH],
+  ] as const) {
+    addOrVerify.mockResolvedValue([failure]);
+    expect([version, await client.commitOffset(version, 'g', 5n)]).toEqual([version, expected]);
+  }
+  expect(await storedOffset(node, 'g', true)).toBe(-1n);
+});
+
+test('WriteTxnMarkers passes on all fields, and does not delay the next request', async () => {
+  const node = await start();
+  const replicated = deferred<ErrorCode>();
+  const write = jest
+    .spyOn(node.transactions.markers, 'write')
+    .mockResolvedValueOnce(Errors.NOT_ENOUGH_REPLICAS)
+    .mockResolvedValueOnce(Errors.NONE)
+    .mockReturnValue(replicated.promise);
+  const commit = { producerId: 7, producerEpoch: 3, coordinatorEpoch: 5, transactionVersion: 2 };
+  const abort = { producerId: 8, producerEpoch: 4, coordinatorEpoch: 6, transactionVersion: 1 };
+  node.client.send(WriteTxnMarkers, 2, {
+    markers: [
+      { ...commit, transactionResult: true, topics: [{ name: 't', partitionIndexes: [1, 0] }] },
+      { ...abort, transactionResult: false, topics: [{ name: 'read', partitionIndexes: [1] }] },
+    ],
+  });
+  node.client.send(WriteTxnMarkers, 2, {
+    markers: [
+      { ...abort, transactionResult: false, topics: [{ name: 't', partitionIndexes: [0] }] },
+    ],
+  });
+  await node.broker.world.advance(10);
+  const written = write.mock.calls.map(([marker, partition]) => ({ ...marker, ...partition }));
+  expect(written).toEqual([
+    { ...commit, outcome: 'commit', topic: 't', partition: 1 },
+    { ...commit, outcome: 'commit', topic: 't', partition: 0 },
+    { ...abort, outcome: 'abort', topic: 'read', partition: 1 },
+    { ...abort, outcome: 'abort', topic: 't', partition: 0 },
+  ]);
+  expect(node.client.responses()).toEqual([]);
+
+  replicated.resolve(Errors.NOT_LEADER_OR_FOLLOWER);
+  await node.broker.world.advance(10);
+  const [first] = node.client.responses().map((raw) => decodeRawResponse(WriteTxnMarkers, 2, raw));
+  const ofCommit = [
+    { partitionIndex: 1, errorCode: Errors.NOT_ENOUGH_REPLICAS },
+    { partitionIndex: 0, errorCode: Errors.NONE },
+  ];
+  const ofAbort = [{ partitionIndex: 1, errorCode: Errors.NOT_LEADER_OR_FOLLOWER }];
+  expect(first?.markers).toEqual([
+    { producerId: 7, topics: [{ name: 't', partitions: ofCommit }] },
+    { producerId: 8, topics: [{ name: 'read', partitions: ofAbort }] },
+  ]);
+});
+
+test('ListTransactions filters by producer id and by duration', async () => {
+  const node = await start();
+  const [old, recent] = [await startProducer(node, 'old'), await startProducer(node, 'recent')];
+  await old.produce(12, 't', 0, 'a');
+  await node.broker.world.advance(2000);
+  await recent.produce(12, 't', 0, 'b');
+  const list = async (producerIdFilters: bigint[], durationFilter: bigint) => {
+    const request = { stateFilters: [], producerIdFilters, durationFilter };
+    const { transactionStates } = await node.ask(ListTransactions, 1, request);
+    return transactionStates.map(({ transactionalId }) => transactionalId);
+  };
+  expect(await list([BigInt(recent.producerId)], -1n)).toEqual(['recent']);
+  expect(await list([], 1500n)).toEqual(['old']);
+});
+
+test('AddOffsetsToTxn creates __consumer_offsets if nobody has needed it yet', async () => {
+  const node = await GroupBroker.start(TOPICS.filter(({ name }) => name !== OFFSETS_TOPIC));
+  const client = await startProducer(node);
+  expect(await client.addOffsets(3, 'g')).toBe(Errors.NONE);
+  const described = await node.ask(DescribeTransactions, 0, { transactionalIds: ['tx'] });
+  expect(described.transactionStates[0]?.topics).toEqual([
+    { topic: OFFSETS_TOPIC, partitions: [node.groups.partitionFor('g')] },
+  ]);
 });

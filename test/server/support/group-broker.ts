@@ -89,12 +89,6 @@ export class GroupBroker {
     const create = (_: unknown, request: unknown) => this.#create(request as never);
     const controller = { send: create, sendAsNode: create };
     Object.assign(broker.services, { groups, transactions, producerIds, controller });
-    Object.assign(broker.services.settings, {
-      requestTimeoutMs: 30_000,
-      transactionPartitionVerificationEnable: true,
-      addPartitionsToTxnRetryBackoffMs: 20,
-      addPartitionsToTxnRetryBackoffMaxMs: 100,
-    });
   }
 
   static async start(
