@@ -2,7 +2,9 @@
 import timers from 'node:timers';
 
 const { setTimeout } = timers;
-const POLL_MS = 5;
+/** The pause between attempts grows with the wait, because many conditions send requests. */
+const MIN_PAUSE_MS = 5;
+const MAX_PAUSE_MS = 100;
 
 /** Long, because the machine may be busy. */
 const TIMEOUT_MS = 120_000;
@@ -23,11 +25,13 @@ export async function eventually<Value>(
     } catch (error) {
       failure = error;
     }
-    if (performance.now() - startMs > TIMEOUT_MS) {
+    const waitedMs = performance.now() - startMs;
+    if (waitedMs > TIMEOUT_MS) {
       throw new Error(`not true after ${TIMEOUT_MS} ms: ${condition}`, {
         cause: failure,
       });
     }
-    await new Promise((resolve) => void setTimeout(resolve, POLL_MS));
+    const pauseMs = Math.min(MIN_PAUSE_MS + waitedMs / 10, MAX_PAUSE_MS);
+    await new Promise((resolve) => void setTimeout(resolve, pauseMs));
   }
 }
