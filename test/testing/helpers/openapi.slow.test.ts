@@ -1,13 +1,20 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { generateControlApi } from '../../../scripts/control-api/generate';
-import { startBroker } from '../../../src';
+import { type RunningBroker, startBroker } from '../../../src';
 import { METHOD_NAMES } from '../../../src/testing/declarations';
 import { METHODS } from '../../../src/testing/method-table';
 import { ROOT } from '../../support/root';
 
 const readProjectFile = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 const described = JSON.parse(readProjectFile('docs/reference/control-api.openapi.json'));
+
+// Each request is rejected, so none changes the broker.
+let broker: RunningBroker;
+beforeAll(async () => {
+  broker = await startBroker({ control: true, registry: true, waitTimeout: 0 });
+});
+afterAll(() => broker.stop());
 
 test.each([...generateControlApi()])('%s is current; otherwise run npm run docs', (path, text) => {
   expect(readProjectFile(path)).toBe(text);
@@ -16,7 +23,6 @@ test.each([...generateControlApi()])('%s is current; otherwise run npm run docs'
 test.each(METHOD_NAMES)(
   '/%s knows exactly the arguments that the description has',
   async (name) => {
-    await using broker = await startBroker({ control: true, registry: true, waitTimeout: 0 });
     const body = described.paths[`/${name}`].post.requestBody?.content['application/json'].schema;
     const { properties = {}, required = [] } =
       described.components.schemas[body?.$ref?.split('/').at(-1)] ?? body ?? {};
