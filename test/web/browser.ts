@@ -5,6 +5,7 @@ import { type Browser, type BrowserContext, chromium, type Page } from 'playwrig
 import { findChromium } from '../../compat-tests/support/chromium';
 import { ROOT } from '../support/root';
 import { skipIf } from '../support/skip';
+import { sampleVariants } from '../support/variants';
 
 /** Only for tests that hang. */
 const TIMEOUT_MS = Number(process.env.BROWSER_TIMEOUT_MS ?? 120_000);
@@ -15,6 +16,7 @@ const SCHEMES = ['light', 'dark'] as const;
 export const HOSTILE = `"'><script>alert(1)</script><img src=x onerror=alert(2)>`;
 
 let browser: Browser;
+let accessibilityChecks = 0;
 const contexts: BrowserContext[] = [];
 const problems: string[] = [];
 
@@ -76,8 +78,12 @@ export async function openPage(link: string | undefined, route?: string): Promis
 export const clipboardOf = (page: Page): Promise<string> =>
   page.evaluate('navigator.clipboard.readText()');
 
-/** Runs axe-core on the page as it is now, in the light and the dark theme. */
+/**
+ * Runs axe-core on the page as it is now, in the light and the dark theme. That takes one to two
+ * seconds of CPU time, so a sample has only every second of these checks.
+ */
 export async function expectAccessible(page: Page): Promise<void> {
+  if (!sampleVariants([0, 1], 1).includes(accessibilityChecks++ % 2)) return;
   if (!(await page.evaluate('"axe" in window'))) await page.evaluate(axe.source);
   for (const colorScheme of SCHEMES) {
     await page.emulateMedia({ colorScheme });
