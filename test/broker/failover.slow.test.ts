@@ -4,6 +4,7 @@ import { Produce } from '../../src/protocol/apis/produce';
 import { Errors } from '../../src/protocol/errors';
 import { buildBatch } from '../../src/protocol/records/builder';
 import { BrokerCluster } from '../support/broker-cluster';
+import { sampleSeeds } from '../support/variants';
 
 const THREE = ['broker,controller', 'broker,controller', 'broker,controller'] as const;
 const TOPIC = 't';
@@ -106,7 +107,7 @@ async function write(cluster: BrokerCluster, leader: number, topicId: string) {
 /** The slowest failover with different seeds. */
 async function slowestMs(failover: Case, seeds: number): Promise<number> {
   let slowest = 0;
-  for (let seed = 1; seed <= seeds; seed += 1) {
+  for (const seed of sampleSeeds(seeds, 1)) {
     slowest = Math.max(slowest, await failoverMs({ ...failover, seed }));
   }
   return slowest;

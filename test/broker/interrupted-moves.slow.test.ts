@@ -3,6 +3,7 @@ import type { KafkaNode } from '../../src/broker/node';
 import { Errors } from '../../src/protocol/errors';
 import type { Log } from '../../src/storage/log/log';
 import { offsetsOf, range } from '../storage/support';
+import { isSampling, samplePositions } from '../support/variants';
 import { DurableNode } from './durable-node';
 
 /** Moves the replica there and back while records arrive. */
@@ -24,24 +25,26 @@ test('the node starts again and has all acknowledged records', async () => {
     'log.segment.delete.delay.ms': '0',
   };
   let twins = 0;
-  let at = 0;
-  for (let hasCrashed = true; hasCrashed; at++) {
+  for (const at of samplePositions(4)) {
     const host = new DurableNode(at + 1);
     const node = await host.start(settings);
     await host.createTopic();
     expect(await host.write()).toBe(true);
     host.disk.crashAt(at, (doPart) => host.machine.crash('power-loss', doPart));
     await moveTwice(host, node);
-    hasCrashed = !host.isRunning;
+    const hasCrashed = !host.isRunning;
     host.machine.crash('power-loss');
     const again = await host.start(settings);
     const log = again.replicas.get('t', 0)?.log as Log;
     expect(offsetsOf(log).slice(0, host.acknowledged)).toEqual(range(0, host.acknowledged));
     if (host.events.includes('log does not belong to this cluster, renamed it')) twins++;
     expect(await host.write()).toBe(true);
+    if (!hasCrashed) {
+      expect(at).toBeGreaterThanOrEqual(50);
+      break;
+    }
   }
-  expect(at).toBeGreaterThan(50);
-  expect(twins).toBeGreaterThan(0);
+  if (!isSampling()) expect(twins).toBeGreaterThan(0);
 }, 120_000);
 
 test('no move begins after replication has stopped', async () => {

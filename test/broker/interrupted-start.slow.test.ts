@@ -5,13 +5,13 @@ import { Machine } from '../simulation/engine/machine';
 import type { CrashKind } from '../simulation/engine/simulated-disk';
 import { startSingleNode } from '../support/single-node';
 import { singleNodeProperties } from '../support/single-node-properties';
+import { samplePositions } from '../support/variants';
 import { TestWorld } from '../support/world';
 
 test.each<CrashKind>(['process-crash', 'power-loss'])(
   'a node whose first start ends in a %s at any disk operation can start again',
   async (kind) => {
-    let at = 0;
-    for (let isComplete = false; !isComplete; at++) {
+    for (const at of samplePositions(4)) {
       const world = new TestWorld(at);
       const machine = new Machine(world.simulation, world.networks, 'one', 50);
       machine.limitSyncTime();
@@ -27,7 +27,7 @@ test.each<CrashKind>(['process-crash', 'power-loss'])(
       );
       const hasEnded = () => first.proc.isOver || clusterId !== undefined;
       await world.simulation.run(world.simulation.nowMs + 60_000, hasEnded);
-      isComplete = !first.proc.isOver;
+      const isComplete = !first.proc.isOver;
       if (isComplete) {
         machine.disk?.crashAt(Number.POSITIVE_INFINITY, () => undefined);
         machine.crash(kind);
@@ -37,8 +37,11 @@ test.each<CrashKind>(['process-crash', 'power-loss'])(
         lines: [],
       });
       expect(node.whyNotReady).toBeUndefined();
-      if (isComplete) expect(node.clusterId).toBe(clusterId);
+      if (isComplete) {
+        expect(node.clusterId).toBe(clusterId);
+        expect(at).toBeGreaterThanOrEqual(30);
+        return;
+      }
     }
-    expect(at).toBeGreaterThan(30);
   },
 );

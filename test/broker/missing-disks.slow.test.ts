@@ -23,6 +23,7 @@ import { WholeNode } from '../server/support/whole-node';
 import { namesIn } from '../storage/support';
 import { BrokerCluster } from '../support/broker-cluster';
 import { startSingleNode } from '../support/single-node';
+import { sampleVariants } from '../support/variants';
 import { TestWorld } from '../support/world';
 
 type Properties = Record<string, string>;
@@ -91,10 +92,15 @@ function rewrite(disk: Disk, path: string, changes: object): Promise<void> {
 
 const OTHER_ID = 'b3RoZXItZGlyZWN0b3J5LQ';
 
-describe.each([
-  ['in the first directory', TWO],
-  ['in its own directory', SEPARATE],
-])('with the metadata log %s', (_, settings) => {
+describe.each(
+  sampleVariants(
+    [
+      ['in the first directory', TWO],
+      ['in its own directory', SEPARATE],
+    ],
+    1,
+  ),
+)('with the metadata log %s', (_, settings) => {
   const LOSSES: readonly [string, (disk: Disk) => unknown, Properties][] = [
     ['is empty', () => undefined, {}],
     ['has only lost+found', (disk) => disk.makeDir('/b/lost+found'), {}],
@@ -315,7 +321,7 @@ const DEFECTS: readonly [string, (disk: Disk, path: string) => unknown][] = [
   ['has a corrupt partition.metadata', overwrite('*-0/partition.metadata', 'x')],
 ];
 
-describe.each(DEFECTS)('a log directory that %s', (_, damage) => {
+describe.each(sampleVariants(DEFECTS, 3))('a log directory that %s', (_, damage) => {
   test.each([
     ['second', TWO, 'b', 'a'],
     ['first', SEPARATE, 'a', 'b'],

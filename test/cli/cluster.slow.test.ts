@@ -2,6 +2,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { Kafka, logLevel } from 'kafkajs';
 import type { Server } from '../../compat-tests/support/process';
 import { eventually } from '../support/eventually';
+import { sampleVariants } from '../support/variants';
 import { Sandbox } from './command';
 
 interface ReadyCluster {
@@ -121,7 +122,7 @@ describe('ottla cluster', () => {
     expect(existsSync(place.path('ottla-cluster'))).toBe(false);
   });
 
-  test.each(['3', '1'])(
+  test.each(sampleVariants(['3', '1'], 1))(
     'uses the profile for all %s nodes, and reports why a node cannot start',
     async (nodes) => {
       place.write('fast.properties', 'num.partitions=none\n');

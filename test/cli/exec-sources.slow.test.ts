@@ -4,6 +4,7 @@ import { Kafka, type KafkaConfig, logLevel } from 'kafkajs';
 import { freePort, reserve } from '../../compat-tests/support/free-port';
 import { Server } from '../../compat-tests/support/process';
 import { connectBroker } from '../../src';
+import { sampleVariants } from '../support/variants';
 import { COMMAND, ENV, isOpen, Sandbox } from './command';
 
 const place = new Sandbox();
@@ -60,7 +61,7 @@ const compose = (port: number, protocol = 'PLAINTEXT'): string => `services:
       KAFKA_CREATE_TOPICS: orders:2
 `;
 
-describe.each(['1', '3'])('with --nodes %s', (nodes) => {
+describe.each(sampleVariants(['1', '3'], 1))('with --nodes %s', (nodes) => {
   test.each<[string, string[], string[]]>([
     ['a properties file', ['few.properties'], ['5', '0']],
     ['--strict', ['--file', 'few.properties', '--strict'], ['5', '3000']],
@@ -118,7 +119,7 @@ describe.each(['1', '3'])('with --nodes %s', (nodes) => {
   });
 });
 
-test.each(['--tls', '--users-file=users', '--user=alice'])(
+test.each(sampleVariants(['--tls', '--users-file=users', '--user=alice'], 1))(
   'with %s, the report of a failure can ask the broker for its transactions',
   async (option) => {
     place.write('users', 'carol=secret');

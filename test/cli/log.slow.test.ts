@@ -9,6 +9,7 @@ import { batchPositions } from '../../src/protocol/records/batches';
 import { crc32c } from '../../src/protocol/records/crc32c';
 import { downConvertTask } from '../../src/protocol/records/message-set';
 import { batchOf } from '../storage/support';
+import { samplePositions } from '../support/variants';
 import { readyOf, Sandbox } from './command';
 
 const place = new Sandbox();
@@ -148,7 +149,8 @@ test.each(
     const { length } = readFileSync(place.path(`clean/${file}`));
     expect(length).toBeGreaterThan(0);
     const missed: string[] = [];
-    for (let at = 0; at < length; at++) {
+    for (const at of samplePositions(3)) {
+      if (at >= length) break;
       for (const bit of file.endsWith('.log') ? [0x01] : [0x01, 0x04, 0x80]) {
         const change = (bytes: Buffer) => bytes.writeUInt8(bytes.readUInt8(at) ^ bit, at);
         await whileDamaged(file, change, () => {

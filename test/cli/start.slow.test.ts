@@ -1,6 +1,7 @@
 import { closeSync, existsSync, openSync, readdirSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { Kafka, logLevel } from 'kafkajs';
+import { sampleVariants } from '../support/variants';
 import { isOpen, logLines, portOf, readyOf, Sandbox } from './command';
 
 let place: Sandbox;
@@ -289,15 +290,18 @@ describe('a running node', () => {
     return offsets.map(({ offset }) => offset);
   }
 
-  test.each(['SIGTERM', 'SIGINT'] as const)('stops cleanly on %s', async (signal) => {
-    const server = await busyNode();
-    server.signal(signal);
-    await server.ended;
-    expect(server.exitCode).toBe(0);
-    expect(logLines(server)).toEqual([]);
-    expect(existsSync(place.path('data/.kafka_cleanshutdown'))).toBe(true);
-    expect(await recordsAfterRestart()).toEqual(Array(100).fill('1'));
-  });
+  test.each(sampleVariants(['SIGTERM', 'SIGINT'] as const, 1))(
+    'stops cleanly on %s',
+    async (signal) => {
+      const server = await busyNode();
+      server.signal(signal);
+      await server.ended;
+      expect(server.exitCode).toBe(0);
+      expect(logLines(server)).toEqual([]);
+      expect(existsSync(place.path('data/.kafka_cleanshutdown'))).toBe(true);
+      expect(await recordsAfterRestart()).toEqual(Array(100).fill('1'));
+    },
+  );
 
   test('stops cleanly if it gets SIGINT twice, because npm forwards the signal', async () => {
     const server = await busyNode();

@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Kafka, logLevel } from 'kafkajs';
 import { freePort } from '../../compat-tests/support/free-port';
+import { sampleVariants } from '../support/variants';
 import { portOf, Sandbox } from './command';
 
 let place: Sandbox;
@@ -144,12 +145,17 @@ describe('info', () => {
 });
 
 describe('help', () => {
-  test.each([
-    [['--help'], /ottla start \[file\]/],
-    [['start', '--help'], /--advertised-host/],
-    [['storage', '--help'], /random-uuid/],
-    [['storage', 'format', '--help'], /--initial-controllers/],
-  ])('%j prints its usage', async (args, text) => {
+  test.each(
+    sampleVariants(
+      [
+        [['--help'], /ottla start \[file\]/],
+        [['start', '--help'], /--advertised-host/],
+        [['storage', '--help'], /random-uuid/],
+        [['storage', 'format', '--help'], /--initial-controllers/],
+      ],
+      1,
+    ),
+  )('%j prints its usage', async (args, text) => {
     const { exitCode, stdout, stderr } = await place.run(...args);
     expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
     expect(stdout).toMatch(text);

@@ -1,4 +1,6 @@
 /** What the command says about a command line that it does not understand. */
+
+import { sampleVariants } from '../support/variants';
 import { Sandbox } from './command';
 
 const place = new Sandbox();
@@ -22,10 +24,10 @@ test('ottla alone prints its help, which lists the commands', async () => {
   expect(alone).toMatchObject({ exitCode: 0, stdout: help.stdout, stderr: '' });
 });
 
+const NAMES_FOR_START = sampleVariants(['serve', 'run', 'up'], 1);
+
 test.each([
-  ['serve', 'Unknown argument: serve', 'ottla start'],
-  ['run', 'Unknown argument: run', 'ottla start'],
-  ['up', 'Unknown argument: up', 'ottla start'],
+  ...NAMES_FOR_START.map((name) => [name, `Unknown argument: ${name}`, 'ottla start']),
   ['stop --now', 'Unknown argument: stop', 'ottla start'],
   ['unheard-of --bogus', 'Unknown arguments: bogus, unheard-of', 'ottla start'],
   ['--port 9092', 'ottla: the command is missing, for example `ottla start`.', 'ottla start'],
@@ -41,18 +43,20 @@ test.each([
   expect(stderr).toContain(`\n  ${listed} `);
 });
 
-test.each([[[]], [['start', '--memory']], [['exec', '--topics', 'a']], [['topics', 'create']]])(
-  '-h prints the help and -v the version of %j',
-  async (args) => {
-    const [help, version] = await Promise.all(['-h', '-v'].map((flag) => place.run(...args, flag)));
-    expect(help).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('-h, --help') });
-    expect(help?.stdout).toContain(`ottla ${args[0] ?? '<command>'}`);
-    expect(version).toMatchObject({
-      exitCode: 0,
-      stdout: expect.stringMatching(/^\d+\.\d+\.\S+\n$/),
-    });
-  },
-);
+test.each(
+  sampleVariants(
+    [[[]], [['start', '--memory']], [['exec', '--topics', 'a']], [['topics', 'create']]],
+    1,
+  ),
+)('-h prints the help and -v the version of %j', async (args) => {
+  const [help, version] = await Promise.all(['-h', '-v'].map((flag) => place.run(...args, flag)));
+  expect(help).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('-h, --help') });
+  expect(help?.stdout).toContain(`ottla ${args[0] ?? '<command>'}`);
+  expect(version).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringMatching(/^\d+\.\d+\.\S+\n$/),
+  });
+});
 
 test('exec leaves -v after the command to that command', async () => {
   expect((await place.run('exec', process.execPath, '-v')).stdout).toBe(`${process.version}\n`);

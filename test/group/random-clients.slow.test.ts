@@ -6,6 +6,7 @@ import { GroupState } from '../../src/group/state';
 import { Errors } from '../../src/protocol/errors';
 import { GroupStory, stepsOf, subscription, testCaller } from '../support/group-story';
 import { settled } from '../support/manual-context';
+import { sampleRuns } from '../support/variants';
 
 const CLIENTS = ['A', 'B', 'C', 'D'] as const;
 type Name = (typeof CLIENTS)[number];
@@ -289,6 +290,6 @@ test('with random clients, each generation has one leader and each partition one
       expect(group?.state ?? 'Empty').toBe('Empty');
       expect(crowd.story.runner.waitingCount).toBe(0);
     }),
-    { numRuns: 150 },
+    { numRuns: sampleRuns(150) },
   );
 });

@@ -2,6 +2,7 @@ import { diskError } from '../../src/platform/disk/disk-error';
 import type { Disk, DiskFile, OpenMode } from '../../src/platform/platform';
 import { StorageError, TooManyOpenFilesError } from '../../src/storage/errors';
 import type { FaultyDisk } from '../storage/faulty-disk';
+import { sampleVariants } from '../support/variants';
 import { voterOf } from './core/messages';
 import { QuorumCluster } from './quorum-cluster';
 
@@ -96,7 +97,7 @@ describe('a quorum of three nodes', () => {
     expect(listener.strings.at(-1)).toBe('last');
   });
 
-  test.each(['open', 'write', 'sync', 'rename'] as const)(
+  test.each(sampleVariants(['open', 'write', 'sync', 'rename'] as const, 1))(
     'loses a node that cannot write a snapshot (%s fails), because its log directory is offline',
     async (operation) => {
       const { cluster, follower } = await withNodeFarBehind();
@@ -221,6 +222,7 @@ test('a static quorum can be upgraded after every voter has sent its directory i
 
 describe('a node that cannot open files for a while', () => {
   const SETTINGS = { logSegmentBytes: 300 };
+  const DESCRIPTORS_LEFT = sampleVariants([0, 1, 3], 1);
 
   /** Sets how many files the node can have open, for three seconds. */
   async function limit(cluster: QuorumCluster, ids: readonly number[], left: number) {
@@ -236,7 +238,7 @@ describe('a node that cannot open files for a while', () => {
     for (const { client } of cluster.nodes.values()) expect(client.failure).toBeUndefined();
   }
 
-  test.each([0, 1, 3])(
+  test.each(DESCRIPTORS_LEFT)(
     'rejects appends, or replicates them later (%d descriptors left)',
     async (left) => {
       const cluster = await QuorumCluster.start({ nodes: 3, voters: 3, settings: SETTINGS });
@@ -263,23 +265,26 @@ describe('a node that cannot open files for a while', () => {
     },
   );
 
-  test.each([0, 1, 3])('truncates its diverging log later (%d descriptors left)', async (left) => {
-    const cluster = await QuorumCluster.start({ nodes: 3, voters: 3, settings: SETTINGS });
-    const { id: former } = cluster.leader;
-    const others = [1, 2, 3].filter((id) => id !== former);
-    for (const id of others) await cluster.stop(id);
-    for (let at = 0; at < 10; at++) cluster.append(`lost-${at}-${'x'.repeat(60)}`);
-    await cluster.stop(former);
-    for (const id of others) await cluster.start(id);
-    await cluster.world.advance(10_000);
-    cluster.append('kept');
-    await cluster.start(former);
-    await limit(cluster, [former], left);
-    expectNoFailure(cluster);
-    expect(cluster.strings).toEqual({ 1: 'kept', 2: 'kept', 3: 'kept' });
-  });
+  test.each(DESCRIPTORS_LEFT)(
+    'truncates its diverging log later (%d descriptors left)',
+    async (left) => {
+      const cluster = await QuorumCluster.start({ nodes: 3, voters: 3, settings: SETTINGS });
+      const { id: former } = cluster.leader;
+      const others = [1, 2, 3].filter((id) => id !== former);
+      for (const id of others) await cluster.stop(id);
+      for (let at = 0; at < 10; at++) cluster.append(`lost-${at}-${'x'.repeat(60)}`);
+      await cluster.stop(former);
+      for (const id of others) await cluster.start(id);
+      await cluster.world.advance(10_000);
+      cluster.append('kept');
+      await cluster.start(former);
+      await limit(cluster, [former], left);
+      expectNoFailure(cluster);
+      expect(cluster.strings).toEqual({ 1: 'kept', 2: 'kept', 3: 'kept' });
+    },
+  );
 
-  test.each([0, 1, 3])('fetches a snapshot later (%d descriptors left)', async (left) => {
+  test.each(DESCRIPTORS_LEFT)('fetches a snapshot later (%d descriptors left)', async (left) => {
     const { cluster, follower } = await withNodeFarBehind();
     await cluster.start(follower);
     await limit(cluster, [follower], left);

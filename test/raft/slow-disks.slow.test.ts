@@ -1,7 +1,8 @@
 import { FaultyDisk } from '../storage/faulty-disk';
+import { sampleVariants } from '../support/variants';
 import { QuorumCluster } from './quorum-cluster';
 
-test.each([300, 450, 600])(
+test.each(sampleVariants([300, 450, 600], 1))(
   'a quorum with a short election timeout gets a leader if saving a vote takes %d ms',
   async (saveMs) => {
     const settings = { electionTimeoutMs: 250 };

@@ -8,6 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { delimiter, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { ROOT } from '../support/root';
+import { sampleVariants } from '../support/variants';
 
 const TARBALL = 'the package';
 let cwd: string;
@@ -56,9 +57,12 @@ describe('npm', () => {
     return requestCount;
   }
 
-  test.each([404, 429, 503, 'reset'] as const)('the wait continues after a %s', async (status) => {
-    expect(await publish(TARBALL, status)).toBe(3);
-  });
+  test.each(sampleVariants([404, 429, 503, 'reset'] as const, 2))(
+    'the wait continues after a %s',
+    async (status) => {
+      expect(await publish(TARBALL, status)).toBe(3);
+    },
+  );
 
   test('the step fails if npm shows other contents', async () => {
     await expect(publish('another package', 200)).rejects.toThrow('different contents');

@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { sampleRuns } from '../support/variants';
 import { ThreeReplicas } from './three-replicas';
 
 type Step = readonly [name: Name, id: number, choice: number];
@@ -93,7 +94,7 @@ test.each([1, 2])(
         const [first, ...others] = replicas.map((replica) => [...replica.values()]);
         for (const other of others) expect(other).toEqual(first);
       }),
-      { numRuns: 200 },
+      { numRuns: sampleRuns(200) },
     );
   },
 );

@@ -1,4 +1,5 @@
 import type { Platform } from '../../src/platform/platform';
+import { isSampling, sampleSeeds } from '../support/variants';
 import { startBrokerNode } from './broker-node';
 import { RandomStream } from './engine/random-stream';
 import { plantedBugNamed } from './planted/all-bugs';
@@ -28,14 +29,14 @@ const smallWorld = (seed: number, beforeStart?: (platform: Platform) => void): W
 
 test('a correct node passes with all kinds of faults', async () => {
   let crashes = 0;
-  for (let seed = 1; seed <= 5; seed += 1) {
+  for (const seed of sampleSeeds(5, 1)) {
     const report = await runSeed(smallWorld(seed));
     expect(report.failure).toBeUndefined();
     expect(report.counts.acknowledged).toBeGreaterThan(0);
     expect(report.counts.commits).toBeGreaterThan(0);
     crashes += report.crashes;
   }
-  expect(crashes).toBeGreaterThan(2);
+  if (!isSampling()) expect(crashes).toBeGreaterThan(2);
 });
 
 test('all kinds of faults occur', () => {
@@ -50,7 +51,7 @@ test('all kinds of faults occur', () => {
 });
 
 test('two runs of one seed have the same trace', async () => {
-  for (let seed = 1; seed <= 2; seed += 1) {
+  for (const seed of sampleSeeds(2, 1)) {
     const [one, two] = [await runSeed(smallWorld(seed)), await runSeed(smallWorld(seed))];
     expect(two.traceHash).toBe(one.traceHash);
     expect(two.events).toBe(one.events);

@@ -14,3 +14,26 @@ export function sampleVariants<Variant>(
 ): readonly Variant[] {
   return sample('variants', variants, count, process.env.TEST_SAMPLE, () => {});
 }
+
+/** A sample cannot promise what all variants do together, such as to reach a rare state. */
+export const isSampling = (): boolean => process.env.TEST_SAMPLE !== undefined;
+
+/** Returns the seeds from 1 to `last`, or a sample of `count` of them. */
+export function sampleSeeds(last: number, count: number): readonly number[] {
+  const seeds = Array.from({ length: last }, (_, index) => index + 1);
+  return sampleVariants(seeds, count);
+}
+
+/**
+ * Yields 0, 1, 2 and so on without an end, or as a sample every `step`th of these numbers. It is
+ * for positions whose number is not known in advance, such as the disk operations of a crash test.
+ */
+export function* samplePositions(step: number): Generator<number> {
+  const offsets = sampleVariants([...Array(step).keys()], 1);
+  for (let base = 0; ; base += step) {
+    for (const offset of offsets) yield base + offset;
+  }
+}
+
+/** Returns the number of runs of a property test, or a third of it as a sample. */
+export const sampleRuns = (runs: number): number => (isSampling() ? Math.ceil(runs / 3) : runs);

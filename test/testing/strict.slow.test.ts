@@ -2,15 +2,18 @@
 import { Kafka, logLevel } from 'kafkajs';
 import { startBroker, startCluster } from '../../src';
 import { Metadata } from '../../src/protocol/apis';
+import { sampleVariants } from '../support/variants';
 import { ask } from './embed/cluster-requests';
 
 jest.setTimeout(180_000);
 const wait = { timeout: 60_000 };
 
-describe.each([
+const TARGETS = [
   ['one broker', () => startBroker({ strict: true })],
   ['three brokers', () => startCluster({ strict: true })],
-])('with strict and %s', (_what, start) => {
+] as const;
+
+describe.each(TARGETS)('with strict and %s', (_what, start) => {
   test('the helpers create topics that all brokers know, and move leaders', async () => {
     await using broker = await start();
     const ports = broker.brokers.map((address) => Number(address.split(':')[1]));
@@ -25,7 +28,9 @@ describe.each([
     expect(await broker.messages('created-on-demand')).toHaveLength(1);
     expect(await broker.groups()).toEqual([]);
   });
+});
 
+describe.each(sampleVariants(TARGETS, 1))('with strict and %s', (_what, start) => {
   test('a reset brings a killed node back', async () => {
     await using broker = await start();
     await ('node' in broker ? broker.node(3) : broker).kill();

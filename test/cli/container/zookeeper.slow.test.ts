@@ -9,6 +9,7 @@ import { findBrokersViaZooKeeper } from '../../../src/cli/container/zookeeper/fi
 import { queuePasswords } from '../../../src/cli/container/zookeeper/pending-passwords';
 import { listUsers } from '../../../src/tools/admin/users';
 import { eventually } from '../../support/eventually';
+import { sampleVariants } from '../../support/variants';
 import {
   ACLS,
   ALICE,
@@ -149,22 +150,27 @@ test.each(['the substitute', 'the container of the broker'])(
   },
 );
 
-test.each([{}, SECRET])('an ensemble of three works without any one server: %j', async (own) => {
-  next.variables = own;
-  const first = await substitute(0, 3);
-  expect(await fourLetterCommand('srvr')).toContain('not currently serving');
-  await substitute(1, 3);
-  const one = await broker('a', id(1), LONG_TIMEOUT, `127.0.0.1:${ports[1]}`);
-  await substitute(2, 3);
-  await eventually(async () => /Mode: (leader|follower)/.test(await fourLetterCommand('srvr', 2)));
-  await stop(first);
-  await createTopic(one, 'orders');
-  await stop(one);
-  await createTopic(
-    await broker('a', id(1), LONG_TIMEOUT, `${connect},127.0.0.1:${ports[2]}`),
-    'more',
-  );
-});
+test.each(sampleVariants([{}, SECRET], 1))(
+  'an ensemble of three works without any one server: %j',
+  async (own) => {
+    next.variables = own;
+    const first = await substitute(0, 3);
+    expect(await fourLetterCommand('srvr')).toContain('not currently serving');
+    await substitute(1, 3);
+    const one = await broker('a', id(1), LONG_TIMEOUT, `127.0.0.1:${ports[1]}`);
+    await substitute(2, 3);
+    await eventually(async () =>
+      /Mode: (leader|follower)/.test(await fourLetterCommand('srvr', 2)),
+    );
+    await stop(first);
+    await createTopic(one, 'orders');
+    await stop(one);
+    await createTopic(
+      await broker('a', id(1), LONG_TIMEOUT, `${connect},127.0.0.1:${ports[2]}`),
+      'more',
+    );
+  },
+);
 
 test('the substitute serves health checks, and survives what it does not understand', async () => {
   await substitute();

@@ -5,6 +5,7 @@ import { SimulatedNetworks } from '../../simulation/engine/simulated-network';
 import { Simulation } from '../../simulation/engine/simulation';
 import { AUTHORITY, CLIENT, SERVER } from '../../support/certificates';
 import { eventually } from '../../support/eventually';
+import { sampleSeeds } from '../../support/variants';
 import { type NetworkUnderTest, networkContract } from './network-contract';
 
 function realNetwork(readsInPlace: boolean, settings: Partial<NetworkUnderTest>): NetworkUnderTest {
@@ -35,7 +36,7 @@ networkContract('the real network under TLS', () =>
   }),
 );
 
-for (const seed of [1, 2, 3]) {
+for (const seed of sampleSeeds(3, 1)) {
   networkContract(`the simulated network of seed ${seed}`, () => {
     const simulation = new Simulation(seed);
     let failures = 0;

@@ -9,6 +9,7 @@ import { TIME_SLICE_MS, WorkerPool } from '../../../src/platform/workers/worker-
 import { eventually } from '../../support/eventually';
 import { ROOT } from '../../support/root';
 import { skipWithoutProc } from '../../support/skip';
+import { sampleVariants } from '../../support/variants';
 
 const testOnLinux = skipWithoutProc.test;
 const IDLE_MS = 123_456;
@@ -93,7 +94,10 @@ test('one process runs all small tasks, also after one has thrown, and ends when
 });
 
 // Only Linux tells how much memory the buffers of a process need.
-const FILLERS = ['fillHeap', 'fillMap', ...(process.platform === 'linux' ? ['fillBuffers'] : [])];
+const FILLERS = [
+  ...sampleVariants(['fillHeap', 'fillMap'], 1),
+  ...(process.platform === 'linux' ? ['fillBuffers'] : []),
+];
 
 test.each([...FILLERS, 'abort'])('the task %s fails alone', async (task) => {
   const [failing, next] = [run(task), run('echo', 1)];

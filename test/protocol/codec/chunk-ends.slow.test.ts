@@ -4,6 +4,7 @@ import { encodeMessage, writeMessage } from '../../../src/protocol/codec/codec';
 import { Writer } from '../../../src/protocol/codec/writer';
 import { valuesOf } from '../../support/message-values';
 import { ALL_MESSAGES, versionsOf } from '../../support/messages';
+import { sampleVariants } from '../../support/variants';
 
 /** Longer samples are mostly long strings, and would take too long. */
 const MAX_BYTES = 600;
@@ -12,7 +13,8 @@ test('a message has the same bytes, wherever a chunk of the writer ends', () => 
   const wrong = new Set<string>();
   for (const message of ALL_MESSAGES) {
     const version = versionsOf(message).at(-1) as number;
-    for (const value of fc.sample(valuesOf(message, version, { isFull: true }), 3)) {
+    const values = fc.sample(valuesOf(message, version, { isFull: true }), 3);
+    for (const value of sampleVariants(values, 1)) {
       const expected = encodeMessage(message, version, value as never);
       for (let chunkBytes = 1; chunkBytes <= Math.min(expected.length, MAX_BYTES); chunkBytes++) {
         const writer = new Writer(chunkBytes);

@@ -5,9 +5,10 @@ import { decodeMessage, encodeMessage } from '../../../src/protocol/codec/codec'
 import { valuesOf } from '../../support/message-values';
 import { ALL_MESSAGES, versionsOf } from '../../support/messages';
 import { referenceDecode, referenceEncode } from '../../support/reference-codec';
+import { sampleRuns } from '../../support/variants';
 
 /** Few runs per message and version, because there are about 850 of them. */
-const RUNS = { numRuns: 8, seed: 11 };
+const RUNS = { numRuns: sampleRuns(8), seed: 11 };
 
 const rows = ALL_MESSAGES.map((message) => [message.name, message] as const);
 

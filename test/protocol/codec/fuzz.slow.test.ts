@@ -7,6 +7,7 @@ import { readRequestHeader } from '../../../src/protocol/header';
 import { valuesOf } from '../../support/message-values';
 import { ALL_MESSAGES, versionsOf } from '../../support/messages';
 import { seededRandom } from '../../support/seeded-random';
+import { sampleVariants } from '../../support/variants';
 
 const reader = new Reader();
 
@@ -27,7 +28,7 @@ test.each(ALL_MESSAGES.map((message) => [message.name, message] as const))(
   '%s: modified bytes are decoded or rejected with MalformedFrameError',
   (_name, message) => {
     const below = seededRandom(message.name);
-    for (const version of versionsOf(message)) {
+    for (const version of sampleVariants(versionsOf(message), 2)) {
       const [value] = fc.sample(valuesOf(message, version), { numRuns: 1, seed: version });
       const whole = encodeMessage(message, version, value);
       expect(tryDecode(message, version, whole)).toBe('value');

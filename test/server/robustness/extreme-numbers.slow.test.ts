@@ -19,6 +19,7 @@ import { handlers } from '../../../src/server/handlers';
 import { servedVersions } from '../../../src/server/registry';
 import { TOPIC_SETTINGS } from '../../../src/settings/topic-settings';
 import { startSingleNode } from '../../support/single-node';
+import { sampleVariants } from '../../support/variants';
 import { type TestMachine, TestWorld } from '../../support/world';
 import { EXTREMES, request, VALID, VALID_FOR, type Values } from '../support/plain-requests';
 import { RawClient } from '../support/raw-client';
@@ -139,6 +140,8 @@ test('no number in a request causes an internal error', async () => {
   }
   const { topics } = await node.ask(Metadata, 12, { topics: [{ name: 'topic' }] });
   const topicId = topics[0]?.topicId;
+  // A sample has one limit of each type, and one of its other special values.
+  const extremes = [...sampleVariants([0, 1], 1), ...sampleVariants([2, 3], 1)];
   for (const listener of ['broker', 'controller'] as const) {
     for (const handler of handlers) {
       const { api } = handler;
@@ -155,7 +158,7 @@ test('no number in a request causes an internal error', async () => {
         const producer = isInTransaction ? await node.transaction() : {};
         const plain = { ...VALID, topicId, ...cluster, ...producer, ...VALID_FOR[api.name] };
         const drafts = [undefined, ...paths].flatMap((path) =>
-          [0, 1, 2, 3].map((extreme) => request(shape, version, plain, { path, extreme })),
+          extremes.map((extreme) => request(shape, version, plain, { path, extreme })),
         );
         await node.send(api, listener, version, [request(shape, version, plain), ...drafts]);
         expect({ api: api.name, version, bugs: node.bugs }).toEqual({

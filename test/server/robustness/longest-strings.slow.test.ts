@@ -9,6 +9,7 @@ import { handlers } from '../../../src/server/handlers';
 import { servedVersions } from '../../../src/server/registry';
 import { valuesOf } from '../../support/message-values';
 import { startSingleNode } from '../../support/single-node';
+import { sampleVariants } from '../../support/variants';
 import { TestWorld } from '../../support/world';
 import { decodeRawResponse, RawClient } from '../support/raw-client';
 
@@ -68,7 +69,7 @@ test('requests with the longest strings cause no internal error and no closed co
     for (const handler of handlers) {
       const { api } = handler;
       if (!(handler.listeners ?? api.listeners).includes(listener)) continue;
-      for (const version of new Set(servedVersions(handler))) {
+      for (const version of sampleVariants([...new Set(servedVersions(handler))], 1)) {
         const value = valuesOf(api.request, version, { isFull: true });
         const [some] = fc.sample(value, { numRuns: 1, seed: version });
         const requests = LONGEST.map((text) =>

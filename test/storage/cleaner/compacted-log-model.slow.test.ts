@@ -1,5 +1,6 @@
 /** Compares a compacted log with a list of records after random operations. */
 import fc from 'fast-check';
+import { sampleRuns } from '../../support/variants';
 import {
   batchesOf,
   CleanerFixture,
@@ -115,7 +116,7 @@ test('a compacted log returns the same as a list after appends, truncations, del
       }
       expect(temporaryFiles(table.disk)).toEqual([]);
     }),
-    { numRuns: 40 },
+    { numRuns: sampleRuns(40) },
   );
 });
 

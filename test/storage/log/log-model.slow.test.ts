@@ -8,6 +8,7 @@ import {
   type Log,
   MAX_TIMESTAMP,
 } from '../../../src/storage/log/log';
+import { sampleRuns } from '../../support/variants';
 import { batchOf, bytesOf, headersOf, PARTITION_PATH, StorageFixture } from '../support';
 
 interface ModelBatch {
@@ -148,7 +149,7 @@ test('a log returns the same as a list of batches after random operations, resta
       checkWhole(log, model);
       checkIndexes(fixture, log);
     }),
-    { numRuns: 300 },
+    { numRuns: sampleRuns(300) },
   );
 });
 

@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import * as batch from '../../../src/protocol/records/batch';
 import type { Log } from '../../../src/storage/log/log';
+import { sampleRuns } from '../../support/variants';
 import { batchBy, batchOf, markerBy, namesIn, PARTITION_PATH, StorageFixture } from '../support';
 
 type Kind = 'data' | 'commit' | 'abort' | 'plain';
@@ -153,7 +154,7 @@ test('a log has the same last stable offset and aborted transactions as the mode
       checkAborted(log, model, log.startOffset, log.endOffset);
       checkFiles(fixture, model);
     }),
-    { numRuns: 300 },
+    { numRuns: sampleRuns(300) },
   );
 });
 

@@ -7,6 +7,7 @@ import type { Log } from '../../../src/storage/log/log';
 import type { LogManager } from '../../../src/storage/log-manager';
 import type { RandomStream } from '../../simulation/engine/random-stream';
 import type { CrashKind } from '../../simulation/engine/simulated-disk';
+import { samplePositions, sampleSeeds } from '../../support/variants';
 import { batchBy, TOPIC_ID, withDefaults } from '../support';
 import { CrashingHost, openLogs, prepare } from './crashing-host';
 
@@ -205,7 +206,8 @@ const KINDS = ['process-crash', 'power-loss'] as const;
 test.each(KINDS)('a %s at any disk operation loses no acknowledged record', async (kind) => {
   const SEED = 4;
   let total = 0;
-  for (let at = 0; at <= total || total === 0; at++) {
+  for (const at of samplePositions(4)) {
+    if (total > 0 && at > total) break;
     const host = newHost(SEED);
     await prepare(host);
     await host.run(async (platform, hasCrashed) => {
@@ -227,7 +229,7 @@ test.each(KINDS)('a %s at any disk operation loses no acknowledged record', asyn
 });
 
 test('a log has exactly the acknowledged records after many random crashes', async () => {
-  for (let seed = 1; seed <= 25; seed++) {
+  for (const seed of sampleSeeds(25, 5)) {
     const host = newHost(seed);
     await prepare(host);
     let lost: CrashKind | 'nothing' = 'nothing';

@@ -9,6 +9,7 @@ import type { Log } from '../../../src/storage/log/log';
 import type { LogManager } from '../../../src/storage/log-manager';
 import type { RandomStream } from '../../simulation/engine/random-stream';
 import type { CrashKind } from '../../simulation/engine/simulated-disk';
+import { samplePositions, sampleSeeds } from '../../support/variants';
 import { batchBy, batchOf, markerBy, TOPIC_ID, withDefaults } from '../support';
 import { CrashingHost, openLogs, prepare } from './crashing-host';
 
@@ -165,7 +166,8 @@ const KINDS = ['process-crash', 'power-loss'] as const;
 
 test.each(KINDS)('a %s at any operation of the disk loses no transaction', async (kind) => {
   let total = 0;
-  for (let at = 0; at <= total || total === 0; at++) {
+  for (const at of samplePositions(4)) {
+    if (total > 0 && at > total) break;
     const host = new CrashingHost(11);
     const acknowledged = await begin(host, Number.POSITIVE_INFINITY);
     const settings = settingsOf(Number.POSITIVE_INFINITY);
@@ -188,7 +190,7 @@ test.each(KINDS)('a %s at any operation of the disk loses no transaction', async
 });
 
 test('a log knows its ongoing and aborted transactions after many random crashes', async () => {
-  for (let seed = 1; seed <= 20; seed++) {
+  for (const seed of sampleSeeds(20, 5)) {
     const host = new CrashingHost(seed);
     const settings = settingsOf(host.rng.chance(0.5) ? 1 : Number.POSITIVE_INFINITY);
     const acknowledged = await begin(host, settings().flushMessages);

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { Server } from '../../../compat-tests/support/process';
 import { ENV, type Sandbox } from '../../cli/command';
+import { sampleVariants } from '../../support/variants';
 import { JEST, NODE, newProject, runIn, VITEST } from '../runners/project';
 
 /** Needs a worker process (the schema), a worker thread (the large batch), packages and lazy parts. */
@@ -62,23 +63,31 @@ beforeEach(() => {
 });
 afterEach(() => project.end());
 
-test.each(['--watch', '--test --watch'])('brokers work under node %s', async (flags) => {
-  // Some versions of Node.js restart the script if a file changes in its directory.
-  project.write('main.js', SCRIPT.replace("dataDir: 'data'", ''));
-  const watcher = new Server(NODE, [...flags.split(' '), 'main.js'], ENV, project.dir);
-  try {
-    await watcher.until(/result: /);
-    expect(watcher.output).toContain('result: tea,tea;');
-  } finally {
-    await watcher.stop();
-  }
-});
+test.each(sampleVariants(['--watch', '--test --watch'], 1))(
+  'brokers work under node %s',
+  async (flags) => {
+    // Some versions of Node.js restart the script if a file changes in its directory.
+    project.write('main.js', SCRIPT.replace("dataDir: 'data'", ''));
+    const watcher = new Server(NODE, [...flags.split(' '), 'main.js'], ENV, project.dir);
+    try {
+      await watcher.until(/result: /);
+      expect(watcher.output).toContain('result: tea,tea;');
+    } finally {
+      await watcher.stop();
+    }
+  },
+);
 
-test.each([
-  { flags: [], NODE_OPTIONS: '--require ./preload.js --inspect=0' },
-  { flags: [], NODE_OPTIONS: '--import ./preload.js' },
-  { flags: ['--require', './preload.js'], NODE_OPTIONS: '' },
-])('no process or thread of a broker inherits %j', async ({ flags, NODE_OPTIONS }) => {
+test.each(
+  sampleVariants(
+    [
+      { flags: [], NODE_OPTIONS: '--require ./preload.js --inspect=0' },
+      { flags: [], NODE_OPTIONS: '--import ./preload.js' },
+      { flags: ['--require', './preload.js'], NODE_OPTIONS: '' },
+    ],
+    1,
+  ),
+)('no process or thread of a broker inherits %j', async ({ flags, NODE_OPTIONS }) => {
   project.write('main.js', SCRIPT);
   project.write('preload.js', "require('node:fs').appendFileSync('loads', 'loaded;');");
   const { stdout } = await runIn(project, [NODE, ...flags, 'main.js'], { NODE_OPTIONS });
@@ -86,10 +95,15 @@ test.each([
   expect(readFileSync(project.path('loads'), 'utf8')).toBe('loaded;');
 });
 
-test.each([
-  { kind: 'automatic mocks', setup: formatMocks('jest') },
-  { kind: 'mocks with a factory', setup: formatMocks('jest', '() => ({})') },
-])("brokers work with Jest's $kind", async ({ setup }) => {
+test.each(
+  sampleVariants(
+    [
+      { kind: 'automatic mocks', setup: formatMocks('jest') },
+      { kind: 'mocks with a factory', setup: formatMocks('jest', '() => ({})') },
+    ],
+    1,
+  ),
+)("brokers work with Jest's $kind", async ({ setup }) => {
   project.write('jest.config.json', JSON.stringify({ transform: {} }));
   project.write('a.test.js', `${setup}\nconst { startBroker } = require('ottla');${TEST}`);
   expect((await runIn(project, JEST)).stderr).toMatch(/Tests: +1 passed/);

@@ -3,6 +3,7 @@ import { connectBroker, type RunningCluster, startCluster } from '../../../src';
 import { Metadata } from '../../../src/protocol/apis';
 import { ReplicaFetcherManager } from '../../../src/replication/fetching/replica-fetcher-manager';
 import { eventually } from '../../support/eventually';
+import { sampleVariants } from '../../support/variants';
 import { channelTo, LONG_TIMEOUT, withValues } from '../helpers/support';
 
 let cluster: RunningCluster;
@@ -29,15 +30,18 @@ async function readIsrSizes(nodeId: number): Promise<number[] | undefined> {
   return topics[0]?.partitions.map(({ isrNodes }) => isrNodes.length);
 }
 
-test.each(['running', 'killed'])('a %s node is in all its ISRs after restart()', async (state) => {
-  await start(LONG_TIMEOUT.timeout);
-  for (const node of cluster.nodes) {
-    await cluster.produce('orders', withValues('a', 'b', 'c'));
-    if (state === 'killed') node.kill();
-    await node.restart();
-    expect(await readIsrSizes(node.nodeId)).toEqual([3, 3, 3]);
-  }
-});
+test.each(sampleVariants(['running', 'killed'], 1))(
+  'a %s node is in all its ISRs after restart()',
+  async (state) => {
+    await start(LONG_TIMEOUT.timeout);
+    for (const node of cluster.nodes) {
+      await cluster.produce('orders', withValues('a', 'b', 'c'));
+      if (state === 'killed') node.kill();
+      await node.restart();
+      expect(await readIsrSizes(node.nodeId)).toEqual([3, 3, 3]);
+    }
+  },
+);
 
 test('restart() names the partitions after the timeout, also over the control port', async () => {
   await start(50);

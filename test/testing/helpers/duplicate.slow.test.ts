@@ -4,6 +4,7 @@ import { Errors } from '../../../src/protocol/errors';
 import { COMPRESSION_TYPES } from '../../../src/protocol/records/batch';
 import { type BatchOptions, buildBatch } from '../../../src/protocol/records/builder';
 import { PLUMBING } from '../../../src/testing/plumbing';
+import { sampleVariants } from '../../support/variants';
 import {
   atEnd,
   LONG_TIMEOUT,
@@ -70,7 +71,7 @@ test.each(['CreateTime', 'LogAppendTime'])(
   },
 );
 
-test.each(COMPRESSION_TYPES)(
+test.each(sampleVariants(COMPRESSION_TYPES, 2))(
   'small and large batches with compression %s are duplicated',
   async (compression) => {
     const broker = await oneBroker(withDir());

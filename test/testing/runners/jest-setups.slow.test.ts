@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { freePort } from '../../../compat-tests/support/free-port';
 import { COMMAND, type Sandbox } from '../../cli/command';
+import { sampleVariants } from '../../support/variants';
 import { JEST, NODE, newProject, runIn } from './project';
 
 /** Appends a line with the name of its file, the broker, and the offset of its record. */
@@ -35,10 +36,15 @@ function readReports(): { clusterId: string; waitTimeout: number; offset: number
   return lines.sort().map((line) => JSON.parse(line));
 }
 
-test.each([
-  { flag: '--runInBand', shared: false, hasFixedPort: true },
-  { flag: '--maxWorkers=2', shared: true, hasFixedPort: false },
-])('each project gets its own options: %j', async ({ flag, shared, hasFixedPort }) => {
+test.each(
+  sampleVariants(
+    [
+      { flag: '--runInBand', shared: false, hasFixedPort: true },
+      { flag: '--maxWorkers=2', shared: true, hasFixedPort: false },
+    ],
+    1,
+  ),
+)('each project gets its own options: %j', async ({ flag, shared, hasFixedPort }) => {
   const common = { shared, port: hasFixedPort ? await freePort() : 0 };
   const projects = [
     { ...configure({ ...common, waitTimeout: 60_001 }), testMatch: ['**/a.test.js'] },
@@ -73,10 +79,15 @@ test('the broker that outlives a test file does not keep its sandbox in memory',
   expect(await runJest(configure({}), ['--runInBand', '--detectLeaks'])).toMatchObject(PASSED);
 });
 
-test.each([
-  ['alone', []],
-  ['under exec', [NODE, COMMAND, 'exec', '--']],
-])('a consumer that a test has left running does not keep Jest alive: %s', async (_, prefix) => {
+test.each(
+  sampleVariants(
+    [
+      ['alone', []],
+      ['under exec', [NODE, COMMAND, 'exec', '--']],
+    ],
+    1,
+  ),
+)('a consumer that a test has left running does not keep Jest alive: %s', async (_, prefix) => {
   place.write(
     'a.test.js',
     `const { Kafka } = require('kafkajs');

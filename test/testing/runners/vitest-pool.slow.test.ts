@@ -8,6 +8,7 @@ import type * as BrokerPool from '../../../src/testing/runners/broker-pool';
 import type { Sandbox } from '../../cli/command';
 import { eventually } from '../../support/eventually';
 import { ROOT } from '../../support/root';
+import { sampleVariants } from '../../support/variants';
 import { configureVitest, newProject, runIn, VITEST } from './project';
 
 const ONE_WORKER = '--no-file-parallelism';
@@ -37,7 +38,7 @@ async function runAndCountBrokers(...args: string[]): Promise<number> {
   return new Set(readFileSync(place.path('clusters'), 'utf8').trim().split('\n')).size;
 }
 
-test.each(['forks', 'threads', 'vmThreads'])(
+test.each(sampleVariants(['forks', 'threads', 'vmThreads'], 1))(
   'in the pool %s, the next file gets the same broker without topics, faults or data',
   async (pool) => {
     configureVitest(place, { resetBeforeEach: false, topics: ['orders'] }, { pool });

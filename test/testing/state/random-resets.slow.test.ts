@@ -3,6 +3,7 @@
  * clients.
  */
 import { runRandomResets, type Service } from '../../support/random-resets';
+import { sampleVariants } from '../../support/variants';
 import { consumerOf, LONG_TIMEOUT, oneBroker, type Target, threeBrokers } from './support';
 
 async function serviceOf(
@@ -20,10 +21,14 @@ async function serviceOf(
   return (autoCommit ? { seen } : { seen, commit }) satisfies Service;
 }
 
-test.each([
+const ON_ONE_NODE = [
   { nodes: 1, members: 1, fromBeginning: false, autoCommit: true },
   { nodes: 1, members: 2, fromBeginning: true, autoCommit: false },
   { nodes: 1, members: 1, fromBeginning: false, autoCommit: false },
+];
+
+test.each([
+  ...sampleVariants(ON_ONE_NODE, 1),
   { nodes: 3, members: 2, fromBeginning: false, autoCommit: true },
 ])('the handlers have seen every record whenever waitForIdle resolves: %j', async (variant) => {
   const start = variant.nodes === 1 ? oneBroker : threeBrokers;

@@ -16,6 +16,7 @@ import { DescribeUserScramCredentials } from '../../../src/protocol/apis/describ
 import { Metadata } from '../../../src/protocol/apis/metadata';
 import { PLUMBING } from '../../../src/testing/plumbing';
 import { eventually } from '../../support/eventually';
+import { sampleVariants } from '../../support/variants';
 import { ask, connect, inSync } from '../embed/cluster-requests';
 import {
   adminOf,
@@ -37,7 +38,7 @@ const deleteBefore = (port: number, offset: bigint) =>
     timeoutMs: 30_000,
   });
 
-describe.each(TARGETS)('on %s', (_name, start) => {
+describe.each(sampleVariants(TARGETS, 1))('on %s', (_name, start) => {
   test('connected clients write and read each record once after each reset and restore', async () => {
     const target = await start({ topics: [{ topic: 't', partitions: 2 }] });
     const producer = await producerOf(target);

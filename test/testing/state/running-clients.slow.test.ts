@@ -13,6 +13,7 @@ import { Errors } from '../../../src/protocol/errors';
 import { RunningNodes } from '../../../src/testing/state/running-nodes';
 import { eventually } from '../../support/eventually';
 import { groupWhenIdle } from '../../support/groups';
+import { sampleVariants } from '../../support/variants';
 import { connect } from '../embed/cluster-requests';
 import {
   atEnd,
@@ -36,7 +37,7 @@ async function exchange(target: Target, received: string[], values: string): Pro
   expect(received.splice(0).sort()).toEqual([...values]);
 }
 
-describe.each(TARGETS)('on %s', (_name, start) => {
+describe.each(sampleVariants(TARGETS, 1))('on %s', (_name, start) => {
   test('members with default settings stay in their group, log nothing and get every new record', async () => {
     const target = await start({ topics: [{ topic: 't', partitions: 3 }] });
     const errors: string[] = [];

@@ -5,6 +5,7 @@ import type { ConsoleContext } from '../../../src/tools/console/context';
 import { messageExport, record } from '../../../src/tools/console/messages';
 import type { HttpRequest } from '../../../src/tools/http/types';
 import { eventually } from '../../support/eventually';
+import { sampleVariants } from '../../support/variants';
 import { clientOf } from '../registry/support';
 import { allPages, follow, idsOf, pageOf, writeBatch } from './messages-support';
 import { callerOf } from './topics-support';
@@ -78,7 +79,8 @@ test('a search finds the same in both directions in batches of any size and comp
   await using broker = await startBroker({ console: true, topics: ['mixed'] });
   const expected: number[] = [];
   let offset = 0;
-  for (const compression of ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const) {
+  const codecs = sampleVariants(['gzip', 'snappy', 'lz4', 'zstd'] as const, 1);
+  for (const compression of ['none', ...codecs] as const) {
     for (const [count, size] of [
       [1, 900_000],
       [3000, 10],

@@ -12,6 +12,7 @@ import { extractToken } from '../../../src/tools/console/link';
 import { COMMAND, ENV, Sandbox } from '../../cli/command';
 import { eventually } from '../../support/eventually';
 import { skipOnWindows, skipUnlessLinux } from '../../support/skip';
+import { sampleVariants } from '../../support/variants';
 import { bearer, sendRequest, statusOf } from './requests';
 
 const LINK = /http:\/\/\S+#token=\w+/;
@@ -234,10 +235,15 @@ describe('ottla container', () => {
     expect([await status('10.0.0.7:18080'), await status('evil.example')]).toEqual([200, 403]);
   });
 
-  testOnLinux.each([
-    ['without', {}],
-    ['with', { OTTLA_CONTROL_PORT: '0', OTTLA_CONTROL_TOKEN: 'sixteen-letters!' }],
-  ])('%s a control port, only warns if port 8080 is in use', async (_, control) => {
+  testOnLinux.each(
+    sampleVariants(
+      [
+        ['without', {}],
+        ['with', { OTTLA_CONTROL_PORT: '0', OTTLA_CONTROL_TOKEN: 'sixteen-letters!' }],
+      ],
+      1,
+    ),
+  )('%s a control port, only warns if port 8080 is in use', async (_, control) => {
     // If this fails, another program has the port on all addresses, which is just as good.
     const other = createServer().listen(8080, HOST);
     await once(other, 'listening').catch(() => undefined);

@@ -3,6 +3,7 @@ import { Kafka, logLevel } from 'kafkajs';
 import { type RunningBroker, startBroker } from '../../../src';
 import { METHODS } from '../../../src/testing/method-table';
 import { extractToken } from '../../../src/tools/console/link';
+import { sampleVariants } from '../../support/variants';
 import { bearer, sendRequest } from './requests';
 
 jest.setTimeout(120_000);
@@ -119,7 +120,7 @@ afterEach(() => broker.stop());
 async function bugsIn(base: string, token: string, templates: string[]) {
   const bugs: string[] = [];
   for (const template of templates) {
-    for (const number of NUMBERS) {
+    for (const number of sampleVariants(NUMBERS, 4)) {
       const request = template.replaceAll('#', number).replace('@', `new${names++}`);
       const [, path, body] = /^(\S+) ?(.+)?$/.exec(request) ?? [];
       const init = {

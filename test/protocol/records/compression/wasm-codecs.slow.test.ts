@@ -15,6 +15,7 @@ import {
   DecompressionLimitError,
 } from '../../../../src/protocol/records/corrupt-record-error';
 import { type ValidationSettings, validateAppend } from '../../../../src/protocol/records/validate';
+import { sampleVariants } from '../../../support/variants';
 import { contents, rewrite } from '../support';
 
 const CODECS = ['lz4', 'snappy', 'zstd'] as const;
@@ -179,26 +180,29 @@ describe.each(batch.COMPRESSION_TYPES)('a produced batch with compression %s', (
     lastOffsetDelta: records.length - 1,
   });
 
-  test.each(batch.COMPRESSION_TYPES)('keeps its records in a topic with %s', (target) => {
-    const settings: ValidationSettings = {
-      isCompacted: false,
-      maxMessageBytes: MIB,
-      segmentBytes: MIB,
-      compressionType: target === 'none' ? 'uncompressed' : target,
-      timestampType: 'CreateTime',
-      timestampBeforeMaxMs: 0n,
-      timestampAfterMaxMs: 0n,
-      maxDecompressedBytes: MIB,
-      maxRecordBytes: Infinity,
-    };
-    const print = (bytes: Buffer) =>
-      contents(bytes).map(({ offset, key, value }) => `${offset} ${key} ${value}`);
-    // Wrong offsets are an error if the batch keeps its compression.
-    for (const produced of target === compression ? [consecutive] : [consecutive, withGaps]) {
-      const result = validateAppend(Buffer.from(produced), settings, nowMs);
-      if (result.outcome !== 'accepted') throw new Error(`the outcome is ${result.outcome}`);
-      expect(batch.compression(result.batch, 0)).toBe(target);
-      expect(print(result.batch)).toEqual(print(consecutive));
-    }
-  });
+  test.each(sampleVariants(batch.COMPRESSION_TYPES, 2))(
+    'keeps its records in a topic with %s',
+    (target) => {
+      const settings: ValidationSettings = {
+        isCompacted: false,
+        maxMessageBytes: MIB,
+        segmentBytes: MIB,
+        compressionType: target === 'none' ? 'uncompressed' : target,
+        timestampType: 'CreateTime',
+        timestampBeforeMaxMs: 0n,
+        timestampAfterMaxMs: 0n,
+        maxDecompressedBytes: MIB,
+        maxRecordBytes: Infinity,
+      };
+      const print = (bytes: Buffer) =>
+        contents(bytes).map(({ offset, key, value }) => `${offset} ${key} ${value}`);
+      // Wrong offsets are an error if the batch keeps its compression.
+      for (const produced of target === compression ? [consecutive] : [consecutive, withGaps]) {
+        const result = validateAppend(Buffer.from(produced), settings, nowMs);
+        if (result.outcome !== 'accepted') throw new Error(`the outcome is ${result.outcome}`);
+        expect(batch.compression(result.batch, 0)).toBe(target);
+        expect(print(result.batch)).toEqual(print(consecutive));
+      }
+    },
+  );
 });
