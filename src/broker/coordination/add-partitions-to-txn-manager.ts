@@ -21,7 +21,7 @@ export interface AddPartitionsToTxnManagerOptions {
   /** The coordinator on this node. */
   readonly coordinator: TransactionCoordinator;
   /** For coordinators on other nodes. */
-  readonly client: InterBrokerClient;
+  readonly client: Pick<InterBrokerClient, 'request'>;
 }
 
 export class AddPartitionsToTxnManager implements TransactionVerifier {

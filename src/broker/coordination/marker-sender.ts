@@ -21,7 +21,7 @@ export interface MarkerSenderOptions {
   /** For partitions that this node leads. */
   readonly writer: TransactionMarkers;
   /** For partitions that other nodes lead. */
-  readonly client: InterBrokerClient;
+  readonly client: Pick<InterBrokerClient, 'request'>;
 }
 
 /**
