@@ -1,11 +1,14 @@
 import { CoordinatorLog, loadSteps } from '../../../src/broker/coordination/log';
+import { MarkerWriter } from '../../../src/broker/coordination/marker-writer';
 import { CoordinatorRuntime } from '../../../src/broker/coordination/runtime';
 import { TimeSlicedScheduler } from '../../../src/broker/coordination/task-scheduler';
 import { groupTombstone } from '../../../src/group/classic/record';
 import { GROUP_RECORDS, type GroupRecord } from '../../../src/group/records';
-import { MetadataImage } from '../../../src/metadata/image/image';
+import { metadataRecord } from '../../../src/metadata/records/metadata-record';
+import { ApiError, Errors, errorCodeOf, errorName } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
-import type { LoadStep } from '../../../src/state-machine/machine';
+import type { GroupCoordinator } from '../../../src/server/coordinators';
+import { type LoadStep, type Producer, respond } from '../../../src/state-machine/machine';
 import { recordCodec } from '../../../src/state-machine/record-codec';
 import { buildBatchInIsolation, failNextCodecRead } from '../../protocol/records/support';
 import { DataBroker, type TopicSpec } from '../../server/support/data-broker';
@@ -14,8 +17,8 @@ import { FaultyDisk } from '../../storage/faulty-disk';
 const TOPIC = '__consumer_offsets';
 const codec = recordCodec(GROUP_RECORDS);
 
-async function start(plan: Partial<TopicSpec> = {}) {
-  const broker = await DataBroker.start([{ name: TOPIC, ...plan }]);
+async function start() {
+  const broker = await DataBroker.start([{ name: TOPIC }]);
   const partition = broker.replicas.get(TOPIC, 0);
   if (partition?.log === undefined) throw new Error('no partition');
   const log = new CoordinatorLog(partition, codec, broker.machine.clock);
@@ -89,27 +92,11 @@ test('each batch is one step, even if a read returns several batches', async () 
   expect(offsets).toEqual(Array.from({ length: 200 }, (_, index) => index));
 });
 
-const REFUSED: readonly [string, Partial<TopicSpec>][] = [
-  ['too-large', { settings: { 'max.message.bytes': '100' } }],
-  ['not-enough-replicas', { replicas: [1, 2], isr: [1], settings: { 'min.insync.replicas': '2' } }],
-];
-
-test.each(REFUSED)('an append is rejected: %s', async (rejection, plan) => {
-  const { log, partition } = await start(plan);
-  expect(() => log.append([offset(0), offset(1)])).toThrow(expect.objectContaining({ rejection }));
-  expect(partition.endOffset).toBe(0);
-});
-
-test('an append to an offline partition is rejected: storage', async () => {
-  const { log, partition } = await start();
-  partition.goOffline();
-  expect(() => log.append([offset(0)])).toThrow(expect.objectContaining({ rejection: 'storage' }));
-});
-
 /** Starts a coordinator that collects the records which it replays. */
-function startCoordinator({ replicas, machine }: DataBroker) {
+function startCoordinator({ replicas, machine, publisher }: DataBroker) {
   const { clock, log: logger } = machine;
   const replayed: GroupRecord[] = [];
+  const terms: number[] = [];
   const nothing = () => ({ records: [], soft: [], effects: [] });
   const coordinators = new CoordinatorRuntime({
     context: {
@@ -117,23 +104,26 @@ function startCoordinator({ replicas, machine }: DataBroker) {
       logger,
       replicas,
       scheduler: new TimeSlicedScheduler(clock),
-      image: () => MetadataImage.empty,
+      image: () => publisher.image,
       failed: (error) => {
         throw error;
       },
     },
     topic: { name: TOPIC, numPartitions: 1, replicationFactor: 1, configs: [] },
     table: GROUP_RECORDS,
-    machine: () => ({
-      state: { replay: (record: GroupRecord) => replayed.push(record), replayMarker: () => {} },
-      soft: { apply: () => {} },
-      decider: { onLoaded: nothing, onTimer: nothing, onResponse: nothing },
-    }),
+    machine: ({ leaderEpoch }) => {
+      terms.push(leaderEpoch);
+      return {
+        state: { replay: (record: GroupRecord) => replayed.push(record), replayMarker: () => {} },
+        soft: { apply: () => {} },
+        decider: { onLoaded: nothing, onTimer: nothing, onResponse: nothing },
+      };
+    },
     now: (now) => now,
     sender: { send: () => {} },
     commitTimeoutMs: 1000,
   });
-  return { coordinators, replayed };
+  return { coordinators, replayed, terms };
 }
 
 test('a coordinator reads its log again later if there are too many open files', async () => {
@@ -168,4 +158,171 @@ test('a coordinator reads its log again later if there are too many open files f
   await broker.world.advance(2000);
   expect(replayed).toMatchObject([offset(0)]);
   coordinators.close();
+});
+
+const MARKER = {
+  producerId: 7,
+  producerEpoch: 5,
+  outcome: 'commit',
+  coordinatorEpoch: 9,
+  transactionVersion: 2,
+} as const;
+/** Broker 2 never fetches, so a write waits until the ISR shrinks. */
+const WITH_FOLLOWER = { replicas: [1, 2] };
+const TOO_FEW = { replicas: [1, 2], isr: [1], settings: { 'min.insync.replicas': '2' } };
+
+function changePartition(broker: DataBroker, topic: string, change: object): Promise<void> {
+  const fields = { topicId: broker.idOf(topic), partitionId: 0, ...change };
+  return broker.publishImage([metadataRecord('PartitionChangeRecord', 0, fields)]);
+}
+
+describe('a write of a coordinator', () => {
+  async function setUp(plan: Partial<TopicSpec> = {}) {
+    const disk = new FaultyDisk();
+    const broker = await DataBroker.start([{ name: TOPIC, ...plan }], disk);
+    const { coordinators, ...observed } = startCoordinator(broker);
+    const resultOf = (response: Promise<unknown>) =>
+      response.then(
+        () => 'NONE',
+        (error: unknown) => errorName(errorCodeOf(error)),
+      );
+    const write = (as?: Producer) =>
+      resultOf(
+        coordinators.request('g', (_decider, ticket) => ({
+          ...respond(ticket, 'written'),
+          records: [offset(0), offset(1)],
+          ...(as && { as }),
+        })),
+      );
+    const mark = (changes = {}) =>
+      resultOf(coordinators.completeTransaction(0, { ...MARKER, ...changes }));
+    const change = (fields: object) => changePartition(broker, TOPIC, fields);
+    return { broker, disk, coordinators, write, mark, change, ...observed };
+  }
+  type Step = (setup: Awaited<ReturnType<typeof setUp>>) => unknown;
+  const nothing: Step = () => undefined;
+
+  test.each<[string, Partial<TopicSpec>, Step, string]>([
+    ['is too large', { settings: { 'max.message.bytes': '100' } }, nothing, 'UNKNOWN_SERVER_ERROR'],
+    ['has too few replicas', TOO_FEW, nothing, 'COORDINATOR_NOT_AVAILABLE'],
+    ['is on a follower', { ...WITH_FOLLOWER, leader: 2 }, nothing, 'NOT_COORDINATOR'],
+    [
+      'finds the disk full',
+      {},
+      ({ disk }) => Object.assign(disk, { writableBytes: 0 }),
+      'NOT_COORDINATOR',
+    ],
+    [
+      'finds the partition offline',
+      {},
+      ({ broker }) => broker.replicas.get(TOPIC, 0)?.goOffline(),
+      'NOT_COORDINATOR',
+    ],
+    ['comes after close', {}, ({ coordinators }) => coordinators.close(), 'NOT_COORDINATOR'],
+  ])('that %s fails and changes no state', async (_, plan, prepare, error) => {
+    const setup = await setUp(plan);
+    prepare(setup);
+    expect(await setup.write()).toBe(error);
+    expect(setup.replayed).toEqual([]);
+  });
+
+  describe.each(['write', 'mark'] as const)('(%s) that waits for a follower', (kind) => {
+    test.each<[string, Step, string]>([
+      ['the high watermark passes it', ({ change }) => change({ isr: [1] }), 'NONE'],
+      ['its time is up', ({ broker }) => broker.world.advance(1000), 'COORDINATOR_NOT_AVAILABLE'],
+      ['another broker leads', ({ change }) => change({ leader: 2 }), 'NOT_COORDINATOR'],
+      ['this broker is elected again', ({ change }) => change({ leader: 1 }), 'NOT_COORDINATOR'],
+      ['the node stops', ({ coordinators }) => coordinators.close(), 'NOT_COORDINATOR'],
+    ])('ends when %s', async (_, step, error) => {
+      const setup = await setUp(WITH_FOLLOWER);
+      const ended = jest.fn();
+      void setup[kind]().then(ended);
+      await setup.broker.world.advance(900);
+      expect(ended).not.toHaveBeenCalled();
+      await step(setup);
+      await setup.broker.world.settle();
+      expect(ended.mock.calls).toEqual([[error]]);
+    });
+  });
+
+  test('is rejected for an old producer, an old coordinator or without a transaction', async () => {
+    const { write, mark } = await setUp();
+    expect(await write({ producerId: 7, producerEpoch: 4 })).toBe('NONE');
+    // Since transaction.version 2, a marker must have a newer epoch than the records.
+    expect(await mark({ producerEpoch: 4 })).toBe('INVALID_PRODUCER_EPOCH');
+    expect(await mark()).toBe('NONE');
+    expect(await write({ producerId: 7, producerEpoch: 4 })).toBe('INVALID_PRODUCER_EPOCH');
+    expect(await mark({ coordinatorEpoch: 8 })).toBe('TRANSACTION_COORDINATOR_FENCED');
+    const unverified = { producerId: 7, producerEpoch: 5, verification: {} };
+    expect(await write(unverified)).toBe('INVALID_TXN_STATE');
+  });
+
+  test('is replayed by a new machine for each leader epoch, and only then', async () => {
+    const { broker, coordinators, write, change, terms, replayed } = await setUp(WITH_FOLLOWER);
+    await change({ isr: [1] });
+    await write();
+    await change({ leader: 1 });
+    await broker.world.advance(1);
+    expect(replayed).toMatchObject([offset(0), offset(1), offset(0), offset(1)]);
+    coordinators.close();
+    await change({ leader: 1 });
+    expect(terms).toEqual([0, 1]);
+  });
+});
+
+describe('a transaction marker', () => {
+  async function setUp(plan: Partial<TopicSpec> = {}) {
+    const internal = [{ name: TOPIC, partitions: 3 }, { name: '__transaction_state' }];
+    const broker = await DataBroker.start([{ name: 't', ...plan }, ...internal]);
+    const groups = { topic: { name: TOPIC }, completeTransaction: jest.fn() };
+    const writer = new MarkerWriter({
+      clock: broker.machine.clock,
+      replicas: broker.replicas,
+      purgatory: broker.services.purgatory,
+      groups: groups as unknown as GroupCoordinator,
+      timeoutMs: 1000,
+    });
+    const write = async (topic = 't', partition = 0, changes = {}) =>
+      errorName(await writer.write({ ...MARKER, ...changes }, { topic, partition }));
+    return { broker, groups, write };
+  }
+
+  test.each([
+    ['is replicated', { isr: [1] }, 'NONE'],
+    ['loses its leader', { leader: 2 }, 'NOT_LEADER_OR_FOLLOWER'],
+    ['is not replicated in time', {}, 'REQUEST_TIMED_OUT'],
+  ])('is reported only when it %s', async (_, change, error) => {
+    const { broker, write } = await setUp(WITH_FOLLOWER);
+    const written = write();
+    await broker.world.advance(900);
+    await changePartition(broker, 't', change);
+    expect(await broker.world.outcome(written, 200)).toBe(error);
+  });
+
+  test('is not reported as written if it was rejected', async () => {
+    const { broker, write } = await setUp();
+    expect(await write()).toBe('NONE');
+    expect(await write('t', 0, { coordinatorEpoch: 8 })).toBe('TRANSACTION_COORDINATOR_FENCED');
+    expect(await write('t', 0, { producerEpoch: 4 })).toBe('INVALID_PRODUCER_EPOCH');
+    expect(await write('t', 0, { producerEpoch: -1 })).toBe('INVALID_REQUEST');
+    expect(await write('t', 0, { producerId: -1 })).toBe('INVALID_REQUEST');
+    expect(await write('t', 1)).toBe('UNKNOWN_TOPIC_OR_PARTITION');
+    expect(await write('__transaction_state')).toBe('INVALID_TOPIC_EXCEPTION');
+    expect(broker.replicas.get('t', 0)?.endOffset).toBe(1);
+  });
+
+  test('for offsets gets the result of the group coordinator, as that of a leader', async () => {
+    const { groups, write } = await setUp();
+    expect(await write(TOPIC, 2)).toBe('NONE');
+    expect(groups.completeTransaction.mock.calls).toEqual([[2, MARKER]]);
+    for (const [thrown, reported] of [
+      ['NOT_COORDINATOR', 'NOT_LEADER_OR_FOLLOWER'],
+      ['COORDINATOR_NOT_AVAILABLE', 'NOT_LEADER_OR_FOLLOWER'],
+      ['COORDINATOR_LOAD_IN_PROGRESS', 'NOT_LEADER_OR_FOLLOWER'],
+      ['TRANSACTION_COORDINATOR_FENCED', 'TRANSACTION_COORDINATOR_FENCED'],
+    ] as const) {
+      groups.completeTransaction.mockRejectedValue(new ApiError(Errors[thrown]));
+      expect([thrown, await write(TOPIC, 2)]).toEqual([thrown, reported]);
+    }
+  });
 });
