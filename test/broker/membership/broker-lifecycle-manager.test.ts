@@ -1,3 +1,4 @@
+import { deferred } from '../../../src/base/deferred';
 import { OperatorError } from '../../../src/base/operator-error';
 import type { ControllerClient } from '../../../src/broker/connections/controller-client';
 import { BrokerLifecycleManager } from '../../../src/broker/membership/broker-lifecycle-manager';
@@ -9,6 +10,7 @@ import type { AnyApi, RequestDraft } from '../../../src/protocol/api';
 import { type ErrorCode, Errors } from '../../../src/protocol/errors';
 import { ControllerHarness } from '../../controller/controller-harness';
 import { uuid } from '../../metadata/record-builders';
+import { TestWorld } from '../../support/world';
 
 /** A broker and its controller. The broker receives new metadata records only with `deliver`. */
 class Cluster {
@@ -206,5 +208,134 @@ describe('a broker', () => {
     await settled();
     expect(isComplete).toBe(true);
     await cluster.registration.stop();
+  });
+});
+
+describe('a registered broker with a slow or failing controller', () => {
+  const ACCEPTED = { errorCode: Errors.NONE, isFenced: true, shouldShutDown: false };
+
+  /** It has the epoch 7. The controller accepts all heartbeats, unless the test says otherwise. */
+  async function setUp() {
+    const world = new TestWorld();
+    const sendAsNode = jest.fn().mockResolvedValue(ACCEPTED);
+    const failed = jest.fn();
+    const leaderSilenceMs = jest.fn().mockReturnValue(0);
+    const manager = new BrokerLifecycleManager({
+      clock: world.machine('broker').clock,
+      logger: silentLogger,
+      controller: { sendAsNode },
+      metadata: new MetadataCache((run) => run()),
+      nodeId: 1,
+      clusterId: 'cluster',
+      incarnationId: uuid(5555),
+      rack: null,
+      listeners: [],
+      directories: () => ({ online: [uuid(2001)], offline: [] }),
+      previousBrokerEpoch: undefined,
+      heartbeatIntervalMs: 2000,
+      leaderSilenceMs,
+      timeoutMs: 1000,
+      failed,
+    });
+    sendAsNode.mockResolvedValueOnce({ errorCode: Errors.NONE, brokerEpoch: 7 });
+    await manager.register();
+    sendAsNode.mockClear();
+    /** The requests since the last call. */
+    const sentWithin = async (ms: number): Promise<unknown[]> => {
+      await world.advance(ms);
+      const requests = sendAsNode.mock.calls.map(([, request]) => request);
+      sendAsNode.mockClear();
+      return requests;
+    };
+    const delayNextResponse = () => {
+      const response = deferred<object>();
+      sendAsNode.mockReturnValueOnce(response.promise);
+      return response;
+    };
+    return { world, manager, sendAsNode, failed, leaderSilenceMs, sentWithin, delayNextResponse };
+  }
+
+  test('sends one heartbeat in each interval, and repeats a failed one sooner', async () => {
+    const { manager, sendAsNode, sentWithin } = await setUp();
+    manager.sendHeartbeat();
+    await sentWithin(1000);
+    manager.sendHeartbeat();
+    expect(await sentWithin(1990)).toHaveLength(1);
+    sendAsNode.mockResolvedValueOnce({ errorCode: Errors.NOT_CONTROLLER });
+    expect(await sentWithin(150)).toHaveLength(2);
+  });
+
+  test('has one heartbeat in flight, and reports later changes right after it', async () => {
+    const { manager, sentWithin, delayNextResponse } = await setUp();
+    const response = delayNextResponse();
+    manager.sendHeartbeat();
+    manager.reportCordoned([uuid(2001)]);
+    expect(await sentWithin(5000)).toMatchObject([{ cordonedLogDirs: null }]);
+    response.resolve(ACCEPTED);
+    expect(await sentWithin(0)).toMatchObject([{ cordonedLogDirs: [uuid(2001)] }]);
+  });
+
+  test('uses the epoch of a new registration, but not that of a rejected one', async () => {
+    const { manager, sendAsNode, sentWithin } = await setUp();
+    const stale = { errorCode: Errors.STALE_BROKER_EPOCH };
+    sendAsNode
+      .mockResolvedValueOnce(stale)
+      .mockResolvedValueOnce({ errorCode: Errors.DUPLICATE_BROKER_REGISTRATION, brokerEpoch: -1 })
+      .mockResolvedValueOnce(stale)
+      .mockResolvedValueOnce({ errorCode: Errors.NONE, brokerEpoch: 12 });
+    manager.sendHeartbeat();
+    const attempt = [{ brokerEpoch: 7 }, { incarnationId: uuid(5555) }];
+    expect(await sentWithin(150)).toMatchObject([...attempt, ...attempt, { brokerEpoch: 12 }]);
+  });
+
+  test('counts its silence from the time when it sent the last accepted heartbeat', async () => {
+    const { world, manager, sendAsNode, leaderSilenceMs, delayNextResponse } = await setUp();
+    const response = delayNextResponse();
+    leaderSilenceMs.mockReturnValue(30);
+    manager.sendHeartbeat();
+    await world.advance(700);
+    sendAsNode.mockResolvedValue({ errorCode: Errors.NOT_CONTROLLER });
+    response.resolve(ACCEPTED);
+    await world.advance(2300);
+    expect(manager.silentForMs).toBe(3030);
+  });
+
+  test.each([
+    ['the controller is gone', { errorCode: Errors.NOT_CONTROLLER }, 5_000],
+    ['its time is up', ACCEPTED, 10_000],
+  ])('gives up its controlled shutdown when %s', async (_, response, afterMs) => {
+    const { world, manager, sendAsNode } = await setUp();
+    sendAsNode.mockResolvedValue(response);
+    await world.outcome(manager.controlledShutdown(8_000));
+    // Timers fire at the next multiple of 10 ms.
+    expect(Math.floor(world.simulation.nowMs / 10) * 10).toBe(afterMs);
+  });
+
+  test('has stopped only when its last heartbeat has ended, and then sends none', async () => {
+    const { manager, sentWithin, delayNextResponse } = await setUp();
+    const response = delayNextResponse();
+    manager.sendHeartbeat();
+    const stopped = jest.fn();
+    void manager.stop().then(stopped);
+    await sentWithin(100);
+    expect(stopped).not.toHaveBeenCalled();
+    response.resolve(ACCEPTED);
+    expect(await sentWithin(5000)).toEqual([]);
+    expect(stopped).toHaveBeenCalled();
+  });
+
+  test('reports an unexpected error as a bug', async () => {
+    const { manager, sendAsNode, failed, sentWithin } = await setUp();
+    const bug = new TypeError('a bug');
+    sendAsNode.mockRejectedValue(bug);
+    manager.sendHeartbeat();
+    await sentWithin(0);
+    expect(failed.mock.calls).toEqual([[bug]]);
+  });
+
+  test('gives up a registration that finds no controller in time', async () => {
+    const { world, manager, sendAsNode } = await setUp();
+    sendAsNode.mockResolvedValue({ errorCode: Errors.NOT_CONTROLLER });
+    await expect(world.outcome(manager.register(), 1100)).rejects.toThrow('No active controller');
   });
 });
