@@ -1,15 +1,23 @@
 import { OperatorError } from '../../../src/base/operator-error';
 import {
+  checkDirIdentities,
   formatAddedDir,
   formatNewDirs,
   type LogDirs,
   logDirs,
 } from '../../../src/broker/format/log-dirs';
+import { checkReplicas } from '../../../src/broker/format/lost-replicas';
+import { DIRECTORY_UNASSIGNED } from '../../../src/metadata/image/topics';
 import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import { silentLogger } from '../../../src/platform/logging/logger';
 import type { Disk, Platform } from '../../../src/platform/platform';
 import { type Properties, Settings } from '../../../src/settings/settings';
-import { readMetaProperties } from '../../../src/storage/log-dir/meta-properties';
+import {
+  readMetaProperties,
+  writeMetaProperties,
+} from '../../../src/storage/log-dir/meta-properties';
+import type { LogManager } from '../../../src/storage/log-manager';
+import { imageOf, partition, registered, topic, uuid } from '../../metadata/record-builders';
 import { Machine } from '../../simulation/engine/machine';
 import type { CrashKind } from '../../simulation/engine/simulated-disk';
 import { singleNodeProperties } from '../../support/single-node-properties';
@@ -216,3 +224,82 @@ test.each<CrashKind>(['process-crash', 'power-loss'])(
     }
   },
 );
+
+describe('a second log directory is rejected', () => {
+  const FIRST = { clusterId: uuid(1), nodeId: 1, directoryId: uuid(2) };
+
+  test.each([
+    ['of another node', { nodeId: 2 }, '/other belongs to node 2'],
+    ['of another cluster', { clusterId: uuid(9) }, '/other belongs to the cluster'],
+    ['that is a copy of the first', { directoryId: uuid(2) }, 'have the same directory.id'],
+    ['with a metadata log', {}, '/other contains __cluster_metadata-0'],
+  ])('%s', async (_, changes, message) => {
+    const disk = memoryDisk();
+    for (const dir of ['/data', '/other']) disk.makeDir(`${dir}/__cluster_metadata-0`);
+    await writeMetaProperties(disk, '/data', FIRST);
+    await writeMetaProperties(disk, '/other', { ...FIRST, directoryId: uuid(3), ...changes });
+    const check = () => checkDirIdentities(disk, settingsWith(), '/data', ['/data', '/other']);
+    expect(check).toThrow(message);
+  });
+});
+
+describe('a replica of this broker', () => {
+  const [HERE, ALSO_HERE, GONE] = [uuid(1), uuid(2), uuid(3)];
+  const dirOf = (directoryId: string) => ({ directoryId, path: `/${directoryId}` });
+
+  interface Replica {
+    /** The directory according to the metadata. */
+    readonly assigned: string;
+    /** The directories that have a log of the partition. */
+    readonly logsIn?: readonly string[];
+    /** The directory whose checkpoints show that it had a log. */
+    readonly wasIn?: string;
+    readonly isr?: readonly number[];
+    /** `ottla.lost.log.dirs` */
+    readonly declared?: string;
+  }
+
+  function check({ assigned, logsIn = [], wasIn, isr = [1], declared = '' }: Replica): void {
+    const image = imageOf([
+      registered(1, { logDirs: [HERE, ALSO_HERE, GONE] }),
+      topic('t', 7),
+      partition(7, 0, [1, 2], { isr, directories: [assigned, uuid(9)] }),
+      partition(7, 1, [2]),
+    ]);
+    const logs = {
+      dirs: [HERE, ALSO_HERE].map(dirOf),
+      logsOf: () => logsIn.map((id) => ({ dir: dirOf(id) })),
+      dirOfMissingLog: () => (wasIn === undefined ? undefined : dirOf(wasIn)),
+    };
+    const settings = settingsWith({ 'ottla.lost.log.dirs': declared });
+    checkReplicas(image, settings, logs as unknown as LogManager, [], silentLogger);
+  }
+
+  const NO_DIR = 'A log directory is missing: t-0 is in';
+  test.each<[string, Replica, string]>([
+    ['its directory is gone', { assigned: GONE, isr: [1, 2] }, NO_DIR],
+    ['only another directory has a log', { assigned: GONE, logsIn: [HERE] }, NO_DIR],
+    ['it may have been in a missing directory', { assigned: DIRECTORY_UNASSIGNED }, NO_DIR],
+    ['another directory is declared lost', { assigned: GONE, declared: HERE }, NO_DIR],
+    ['it is the last copy on a lost disk', { assigned: GONE, declared: 'replicated' }, NO_DIR],
+    ['the last copy was deleted', { assigned: HERE, wasIn: HERE }, 'are missing, and no other'],
+    [
+      'it has two logs, and none is assigned',
+      { assigned: DIRECTORY_UNASSIGNED, logsIn: [HERE, ALSO_HERE] },
+      'Delete one of them',
+    ],
+  ])('prevents the start if %s', (_, replica, message) => {
+    expect(() => check(replica)).toThrow(message);
+  });
+
+  test.each<[string, Replica]>([
+    ['it is new', { assigned: HERE }],
+    ['its log is found without an assignment', { assigned: DIRECTORY_UNASSIGNED, logsIn: [HERE] }],
+    ['its directory is declared lost', { assigned: GONE, declared: GONE }],
+    ['it is declared lost', { assigned: HERE, wasIn: HERE, declared: 't-0' }],
+    ['its lost disk is replicated', { assigned: GONE, isr: [1, 2], declared: 'replicated' }],
+    ['it was deleted, but can be fetched again', { assigned: HERE, wasIn: HERE, isr: [1, 2] }],
+  ])('allows the start if %s', (_, replica) => {
+    expect(() => check(replica)).not.toThrow();
+  });
+});
