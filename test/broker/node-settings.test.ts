@@ -6,12 +6,24 @@ import {
   serverLimits,
 } from '../../src/broker/node-settings';
 import { PartitionSettingsCache } from '../../src/broker/partition-settings-cache';
+import { createFetcherManager, createReplicaManager } from '../../src/broker/replication';
 import { checkSettings } from '../../src/broker/settings-check';
 import { RESOURCE_TYPES } from '../../src/metadata/image/config-resources';
+import { silentLogger } from '../../src/platform/logging/logger';
 import { readListeners } from '../../src/settings/listeners';
 import type { Settings } from '../../src/settings/settings';
 import { config, imageOf } from '../metadata/record-builders';
 import { testSettings } from '../support/settings';
+
+// `new Object(options)` returns the options, so that a test can read them.
+jest.mock('../../src/replication/replica-manager', () => ({ ReplicaManager: Object }));
+jest.mock('../../src/replication/quota-manager', () => ({
+  ...jest.requireActual('../../src/replication/quota-manager'),
+  ReplicationQuotaManager: Object,
+}));
+jest.mock('../../src/replication/fetching/replica-fetcher-manager', () => ({
+  ReplicaFetcherManager: Object,
+}));
 
 /** The option that each setting becomes. Seconds become milliseconds. */
 const OPTIONS: readonly [string, (settings: Settings) => object, Record<string, string>][] = [
@@ -83,6 +95,33 @@ test.each(OPTIONS)('each setting of %s becomes its own option', (_, convert, opt
   const settings = testSettings(Object.fromEntries(rows.map(({ name, value }) => [name, value])));
   const expected = Object.fromEntries(rows.map((row) => [row.option, row.expected]));
   expect(convert(settings)).toMatchObject(expected);
+});
+
+test('leaders, followers and moves between directories each get their own settings', () => {
+  const settings = testSettings({
+    'leader.replication.throttled.rate': 1001,
+    'follower.replication.throttled.rate': 1002,
+    'replica.alter.log.dirs.io.max.bytes.per.second': 1003,
+    'replica.lag.time.max.ms': 1004,
+    'replica.fetch.backoff.ms': 1005,
+    'replica.socket.timeout.ms': 1006,
+    'replication.quota.window.size.seconds': 3,
+    'alter.log.dirs.replication.quota.window.size.seconds': 4,
+  });
+  const context = { platform: { log: silentLogger }, settings } as never;
+  const quota = (rate: number, windowMs: number) => ({
+    windowMs,
+    bytesPerSecond: { asymmetricMatch: (read: () => number) => read() === rate },
+  });
+  expect(createReplicaManager(context)).toMatchObject({
+    replicaLagTimeMaxMs: 1004,
+    cluster: { leaderQuota: quota(1001, 3000), moveQuota: quota(1003, 4000) },
+  });
+  expect(createFetcherManager(context)).toMatchObject({
+    quota: quota(1002, 3000),
+    settings: { backoffMs: 1005, socketTimeoutMs: 1006 },
+    sendsHighWatermark: false,
+  });
 });
 
 test('the limit for all connections exempts those of other nodes', () => {

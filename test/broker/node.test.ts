@@ -2,10 +2,13 @@
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../src/base/ids';
 import { ControllerClient } from '../../src/broker/connections/controller-client';
 import { InterBrokerClient } from '../../src/broker/connections/inter-broker-client';
+import { ControllerRole } from '../../src/broker/controller-role';
 import { BrokerLifecycleManager } from '../../src/broker/membership/broker-lifecycle-manager';
 import { ControllerRegistrationManager } from '../../src/broker/membership/controller-registration-manager';
 import type { KafkaNode } from '../../src/broker/node';
 import { startNode } from '../../src/broker/start-node';
+import { QuorumController } from '../../src/controller/controller';
+import { MetadataVisibility } from '../../src/controller/visibility';
 import { metadataRecord } from '../../src/metadata/records/metadata-record';
 import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import type { Clock } from '../../src/platform/platform';
@@ -138,6 +141,7 @@ test('a node stops its parts one after the other, and closes its logs last', asy
   const steps = new Steps(machine.clock);
   const parts = [
     ['controlled shutdown', brokerRole, 'controlledShutdown'],
+    ['shutdown of other brokers', ControllerRole.prototype, 'awaitBrokerShutdowns'],
     ['leadership of the quorum', quorum, 'transferLeadership'],
     ['server', Server.prototype, 'close'],
     ['replicas', node.replicas, 'close'],
@@ -218,6 +222,54 @@ test('every part of a node that depends on the metadata gets a new image', async
   const forgotten = Object.entries(listeners).filter(([, spy]) => spy.mock.calls.length === 0);
   expect(forgotten.map(([name]) => name)).toEqual([]);
   expect(listeners.raftClient).toHaveBeenLastCalledWith(quorum.metadata.image.offset + 1);
+});
+
+test('the controller learns what a node has applied only from a Fetch in its epoch', async () => {
+  const { quorum } = (await WholeNode.start()).node;
+  const applied = jest.spyOn(QuorumController.prototype, 'onMetadataApplied');
+  const visible = jest.spyOn(MetadataVisibility.prototype, 'report');
+  const { leader, highWatermark } = quorum.raftClient;
+  const fetch = (id: number, epoch: number, fetchOffset: number, highWatermark: number) =>
+    quorum.request({
+      kind: 'fetch',
+      clusterId: null,
+      replica: { id, directoryId: undefined },
+      epoch,
+      fetchOffset,
+      lastFetchedEpoch: epoch,
+      highWatermark,
+      maxWaitMs: 0,
+      maxBytes: 1000,
+    });
+  void fetch(5, leader.epoch, 4, 3);
+  void fetch(6, leader.epoch - 1, 4, 3);
+  // Old versions of Fetch have no high watermark.
+  void fetch(7, leader.epoch, 1000, 2 ** 63);
+  const expected = [
+    [5, 2],
+    [7, highWatermark - 1],
+  ];
+  expect(applied.mock.calls).toEqual(expected);
+  expect(visible.mock.calls).toEqual(expected);
+});
+
+test('a controller that loses the leadership is inactive before the node hears of it', async () => {
+  const { quorum } = (await WholeNode.start()).node;
+  const reset = jest.spyOn(MetadataVisibility.prototype, 'reset');
+  const { leaderChanges } = quorum;
+  const listener = jest.fn(() => [quorum.activeController, quorum.leaderChanges]);
+  quorum.onLeaderChange(listener);
+  quorum.handleLeaderChange({ leaderId: 2, epoch: 9, isSelf: false });
+  expect(listener).toHaveReturnedWith([undefined, leaderChanges + 1]);
+  expect(reset).toHaveBeenCalled();
+});
+
+test('a coordinator that is first used after the shutdown does not start', async () => {
+  const { world, node } = await WholeNode.start();
+  node.brokerRole.stopCoordinators();
+  await world.outcome(createTopics(node, [OFFSETS_TOPIC, TRANSACTIONS_TOPIC]));
+  expect(node.brokerRole.groups.partitions()).toEqual([]);
+  expect(node.brokerRole.transactions.coordinator.partitions()).toEqual([]);
 });
 
 test('a node writes no snapshot in the middle of a metadata transaction', async () => {

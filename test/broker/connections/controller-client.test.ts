@@ -2,13 +2,17 @@ import { ClientFactory } from '../../../src/broker/connections/client-factory';
 import { ControllerClient } from '../../../src/broker/connections/controller-client';
 import { allocateProducerIds } from '../../../src/broker/coordination/producer-id-manager';
 import type { MetadataQuorum } from '../../../src/broker/metadata-quorum';
+import { nodeJaasConfig } from '../../../src/broker/plan/client-access';
+import { createServices, type ServicesContext } from '../../../src/broker/services';
 import { MetadataImage } from '../../../src/metadata/image/image';
 import {
   AllocateProducerIds,
   ApiVersions,
   BrokerHeartbeat,
   CreateTopics,
+  DeleteTopics,
   Envelope,
+  Produce,
 } from '../../../src/protocol/apis';
 import { encodeBytes } from '../../../src/protocol/codec/codec';
 import { Errors } from '../../../src/protocol/errors';
@@ -19,6 +23,7 @@ import { EncodedResponse } from '../../../src/server/forwarding/encoded-response
 import { decodeAddress, decodePrincipal } from '../../../src/server/forwarding/envelope';
 import type { ClientQuotas } from '../../../src/server/quotas/client-quotas';
 import type { Services } from '../../../src/server/services';
+import { imageOf, registered } from '../../metadata/record-builders';
 import { type ServedRequest, serveFrames } from '../../support/frame-server';
 import { testSettings } from '../../support/settings';
 import { TestWorld } from '../../support/world';
@@ -93,7 +98,7 @@ async function setUp(properties: Record<string, string> = {}) {
     await world.advance(withinMs);
     return received.splice(0);
   };
-  return { world, client, quorum, own, elect, arrived };
+  return { world, machine, settings, client, quorum, own, elect, arrived };
 }
 
 describe('a request of the node itself', () => {
@@ -185,7 +190,7 @@ describe('a request of the node itself', () => {
   });
 });
 
-test('a heartbeat has its own connection, and gives it up long before the session ends', async () => {
+test('a heartbeat has its own connection, and gives it up before the session ends', async () => {
   const { client, arrived } = await setUp({ 'broker.session.timeout.ms': '10000' });
   void client.sendAsNode(AllocateProducerIds, ALLOCATE);
   void client.sendAsNode(BrokerHeartbeat, HEARTBEAT, 'heartbeat');
@@ -290,4 +295,48 @@ describe('a request of a client', () => {
     };
     expect(own.request.mock.calls).toEqual([[CreateTopics, CREATE, sender]]);
   });
+});
+
+test('a broker advertises only those forwarded versions that the controller has too', async () => {
+  const { machine, settings, client, arrived } = await setUp();
+  void client.sendAsNode(AllocateProducerIds, ALLOCATE);
+  await arrived();
+  const range = (apiKey: number, maxVersion = 99) => ({ apiKey, minVersion: 0, maxVersion });
+  const advertised = () => [Produce, CreateTopics, DeleteTopics].map(({ key }) => range(key));
+  const context = { platform: machine, settings, controller: client, registry: { advertised } };
+  const { apiVersionManager } = createServices(context as unknown as ServicesContext);
+  expect(apiVersionManager.apis('broker', false)).toEqual([
+    range(Produce.key),
+    range(CreateTopics.key, CreateTopics.servedVersions[1]),
+  ]);
+  expect(apiVersionManager.apis('controller', false)).toEqual(advertised());
+});
+
+test('connections to controllers and brokers use the security of their listener', async () => {
+  const world = new TestWorld();
+  const machine = world.machine('broker');
+  const firstRequests: unknown[] = [];
+  const address = { host: 'other', port: 9092 };
+  const listening = serveFrames(world.machine('other').network, address, ({ api, body }) => {
+    firstRequests.push(api === ApiVersions ? 'no login' : body);
+  });
+  await world.outcome(listening);
+  const settings = testSettings({
+    'inter.broker.listener.name': 'INTERNAL',
+    'listener.security.protocol.map': 'INTERNAL:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT',
+    'sasl.mechanism.controller.protocol': 'PLAIN',
+    'listener.name.controller.plain.sasl.jaas.config': nodeJaasConfig('node', 'secret'),
+  });
+  const ofListener = jest.fn();
+  const endPoints = [{ name: 'INTERNAL', ...address, securityProtocol: 0 }];
+  const image = imageOf([registered(2, { endPoints })]);
+  const clients = new ClientFactory(machine, settings, { ofListener }, () => image);
+  const timeouts = { requestTimeoutMs: 1000, reconnectBackoffMs: 1, reconnectBackoffMaxMs: 1 };
+  const options = { clientId: 'node', ...timeouts };
+  void clients.toControllers(options).channelTo({ id: 2, ...address });
+  await world.advance(1);
+  void clients.toBrokers(options).channelTo(2);
+  await world.advance(1);
+  expect(firstRequests).toEqual([{ mechanism: 'PLAIN' }, 'no login']);
+  expect(ofListener.mock.calls).toEqual([['CONTROLLER'], ['INTERNAL']]);
 });

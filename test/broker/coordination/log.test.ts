@@ -257,6 +257,26 @@ describe('a write of a coordinator', () => {
     expect(await write(unverified)).toBe('INVALID_TXN_STATE');
   });
 
+  test('on all partitions omits a coordinator that moved, but not one that failed', async () => {
+    const { broker, coordinators, change } = await setUp(WITH_FOLLOWER);
+    const writeToAll = () =>
+      coordinators.requestAll((_, ticket) => ({ ...respond(ticket, 1), records: [offset(0)] }));
+    const error = { code: Errors.COORDINATOR_NOT_AVAILABLE };
+    await expect(broker.world.outcome(writeToAll())).rejects.toMatchObject(error);
+    const responses = writeToAll();
+    await change({ leader: 2 });
+    expect(await responses).toEqual([]);
+  });
+
+  test('is refused, without stopping the node, if the log cannot be replayed', async () => {
+    const { broker, write, change } = await setUp();
+    const truncated = { timestamp: 1, key: codec.encode(offset(0)).key, value: Buffer.alloc(3) };
+    broker.replicas.get(TOPIC, 0)?.appendAsCoordinator(buildBatch([truncated]));
+    await change({ leader: 1 });
+    expect(await broker.world.outcome(write())).toBe('NOT_COORDINATOR');
+    expect(broker.machine.lines.at(-1)?.event).toBe('coordinator cannot load its log');
+  });
+
   test('is replayed by a new machine for each leader epoch, and only then', async () => {
     const { broker, coordinators, write, change, terms, replayed } = await setUp(WITH_FOLLOWER);
     await change({ isr: [1] });

@@ -1,3 +1,8 @@
+import {
+  type ClientAccess,
+  parseGrants,
+  withClientAccess,
+} from '../../../src/broker/plan/client-access';
 import { type ClusterLayout, complete } from '../../../src/broker/plan/complete-plans';
 import { planOf, toSettings } from '../../../src/broker/plan/node-plan';
 
@@ -59,4 +64,36 @@ test('the added controller needs a login if no listener for clients is open', ()
   const [node] = completed([{ listeners: 'SSL://:1' }]);
   expect(node?.['listener.security.protocol.map']).toContain('CONTROLLER:SASL_PLAINTEXT');
   expect(node?.['inter.broker.listener.name']).toBe('SSL');
+});
+
+describe('a plan with users and ACLs', () => {
+  const passwords = new Map([['alice', 'secret']]);
+  const grants = parseGrants(['alice read topic orders'], passwords);
+  const secured = (settings: Texts, changes: Partial<ClientAccess> = {}) => {
+    const listeners = 'PLAINTEXT://:1,CONTROLLER://:2';
+    const given = plan({ listeners, 'controller.listener.names': 'CONTROLLER', ...settings });
+    const access = { passwords, grants, nodePassword: 'of-nodes', ...changes };
+    return Object.fromEntries(toSettings(withClientAccess(given, access)));
+  };
+
+  test('requires a login on each listener, and lets only nodes reach controllers', () => {
+    const settings = secured({ 'super.users': 'User:admin' });
+    expect(settings).toMatchObject({
+      listeners: 'SASL_PLAINTEXT://:1,CONTROLLER://:2',
+      'listener.security.protocol.map': 'SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT',
+      'authorizer.class.name': expect.stringContaining('StandardAuthorizer'),
+      'super.users': 'User:admin;User:ottla-node',
+      'listener.name.sasl_plaintext.plain.sasl.jaas.config': expect.stringContaining('user_alice'),
+      'listener.name.controller.plain.sasl.jaas.config': expect.not.stringContaining('alice'),
+    });
+  });
+
+  test.each<[string, Texts, Partial<ClientAccess>]>([
+    ['would allow every resource', { 'allow.everyone.if.no.acl.found': 'TRUE' }, {}],
+    ['cannot limit User:alice', { 'super.users': 'User:alice' }, {}],
+    ['is reserved for nodes', {}, { passwords: new Map([['ottla-node', 'secret']]) }],
+    ['set both users and tls', { listeners: 'SSL://:1,CONTROLLER://:2' }, {}],
+  ])('is rejected if it is less secure than it seems: %s', (message, settings, changes) => {
+    expect(() => secured(settings, changes)).toThrow(message);
+  });
 });
