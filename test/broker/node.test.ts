@@ -1,5 +1,6 @@
 /** How a node starts and stops, and what it does with a new metadata image. */
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../src/base/ids';
+import { wallMs } from '../../src/base/times';
 import { ControllerClient } from '../../src/broker/connections/controller-client';
 import { InterBrokerClient } from '../../src/broker/connections/inter-broker-client';
 import { ControllerRole } from '../../src/broker/controller-role';
@@ -272,13 +273,23 @@ test('a coordinator that is first used after the shutdown does not start', async
   expect(node.brokerRole.transactions.coordinator.partitions()).toEqual([]);
 });
 
+test('without recent heartbeats, only the sole voter is sure of its session', async () => {
+  const { brokerRole, quorum } = (await WholeNode.start()).node;
+  jest.spyOn(BrokerLifecycleManager.prototype, 'silentForMs', 'get').mockReturnValue(60_000);
+  expect(brokerRole.hasSession).toBe(true);
+  const voters = new Map(quorum.voters);
+  for (const voter of quorum.voters.values()) voters.set(2, voter);
+  jest.spyOn(quorum, 'voters', 'get').mockReturnValue(voters);
+  expect(brokerRole.hasSession).toBe(false);
+});
+
 test('a node writes no snapshot in the middle of a metadata transaction', async () => {
   const { quorum } = (await WholeNode.start()).node;
   expect(quorum.snapshotRecords()).toBeDefined();
   const offset = quorum.metadata.image.offset + 1;
   const records = [metadataRecord('BeginTransactionRecord', 0, { name: 'large' })];
-  const batch = { baseOffset: offset, lastOffset: offset, epoch: 1, appendTimestampMs: 0, records };
-  quorum.handleCommit([batch]);
+  const batch = { baseOffset: offset, lastOffset: offset, epoch: 1, sizeBytes: 80, records };
+  quorum.handleCommit([{ ...batch, appendTimestampMs: wallMs(0) }]);
   expect(quorum.snapshotRecords()).toBeUndefined();
 });
 
