@@ -11,6 +11,8 @@ import { JavaTools } from './java-tools';
 import { findMaven } from './maven';
 import { temporaryDir } from './ottla';
 import { isInstalled, type RunOptions, requireSuccess, runOrThrow, Server } from './process';
+import { TEST_TIMEOUT_MS } from './timeout';
+import { until } from './until';
 
 /** The release of Apache Kafka that all tests and benchmarks use. */
 export const KAFKA_VERSION = '4.4.0';
@@ -240,7 +242,7 @@ async function formatNewKafka(dir: string, settings: string) {
 
 /** Resolves when the port accepts connections. Rejects if the server ends before that. */
 export async function waitForPort(port: number, server: Server, intervalMs = 100): Promise<void> {
-  for (;;) {
+  const attempt = async (): Promise<boolean> => {
     const isOpen = await new Promise<boolean>((resolve) => {
       const socket = connect(port, '127.0.0.1');
       socket.once('connect', () => {
@@ -249,10 +251,10 @@ export async function waitForPort(port: number, server: Server, intervalMs = 100
       });
       socket.once('error', () => resolve(false));
     });
-    if (isOpen) return;
-    if (server.exitCode !== null) throw new Error(`the server ended:\n${server.output}`);
-    await new Promise((resolve) => setTimeout(resolve, intervalMs));
-  }
+    if (!isOpen && server.exitCode !== null) throw new Error(`the server ended:\n${server.output}`);
+    return isOpen;
+  };
+  await until(attempt, { timeoutMs: TEST_TIMEOUT_MS, intervalMs });
 }
 
 /** Returns the properties of a single combined node. */

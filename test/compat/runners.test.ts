@@ -13,6 +13,7 @@ import { Server } from '../../compat-tests/support/process';
 import { runSuites } from '../../compat-tests/support/runner';
 import type { AnySuite, Counts, OwnBrokersSuite } from '../../compat-tests/support/suite';
 import { TEST_TIMEOUT_MS } from '../../compat-tests/support/timeout';
+import { eventually, until } from '../../compat-tests/support/until';
 import { ROOT } from '../support/root';
 import { skipOnWindows } from '../support/skip';
 
@@ -231,6 +232,30 @@ describe("librdkafka's tests", () => {
   test('a test that does not start, or a crash of the runner, is a failure', () => {
     expect(() => countsOf('DNS', 0)).toThrow('0002 did not run');
     expect(() => countsOf('PASSED', null)).toThrow('failed outside its tests');
+  });
+});
+
+describe('waiting for a condition', () => {
+  const AT_ONCE = { intervalMs: 0 };
+
+  test('until returns the first result other than undefined and false', async () => {
+    const results = [undefined, false, 0, 1];
+    expect(await until(() => results.shift(), AT_ONCE)).toBe(0);
+  });
+
+  test('until ends with the error of an attempt, or with the message for its timeout', async () => {
+    await expect(until(broken)).rejects.toThrow('it broke');
+    const options = { timeoutMs: 0, describeTimeout: async () => 'too late' };
+    await expect(until(() => false, options)).rejects.toThrow('too late');
+  });
+
+  test('eventually repeats an action that throws, and accepts any result', async () => {
+    const action = jest.fn().mockImplementationOnce(broken).mockReturnValue(false);
+    expect(await eventually(action, AT_ONCE)).toBe(false);
+  });
+
+  test('eventually ends with the error of the action after its timeout', async () => {
+    await expect(eventually(broken, { timeoutMs: 0 })).rejects.toThrow('it broke');
   });
 });
 

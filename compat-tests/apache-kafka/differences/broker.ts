@@ -9,7 +9,8 @@ import {
   saltedPassword,
 } from '../../../src/security/sasl/scram-credentials';
 import { waitForPort } from '../../support/apache-kafka';
-import { batchOf, errorNameOf, Node, type Properties, requireNoError, until } from './client';
+import { until } from '../../support/until';
+import { batchOf, errorNameOf, Node, type Properties, requireNoError } from './client';
 import type { Claim, Probe } from './probe';
 import type { Target } from './target';
 

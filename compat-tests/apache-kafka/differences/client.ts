@@ -1,5 +1,4 @@
 /** Raw requests to one node, and the waits that probes share. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Channel, channelBuffers, type RequestVersion } from '../../../src/client/channel';
 import { nodePlatform } from '../../../src/platform/node';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../../src/protocol/api';
@@ -7,6 +6,7 @@ import * as apis from '../../../src/protocol/apis';
 import { withDefaults } from '../../../src/protocol/codec/codec';
 import { errorName } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
+import { until } from '../../support/until';
 
 export type Properties = Readonly<Record<string, string>>;
 export type Draft<A extends AnyApi> = Partial<RequestDraft<A>>;
@@ -28,17 +28,6 @@ export const errorNameOf = (answer?: { readonly errorCode: number }): string =>
 export function requireNoError<T extends { readonly errorCode: number }>(answer: T | undefined): T {
   if (answer?.errorCode === 0) return answer;
   throw new Error(`a request got ${errorNameOf(answer)}`);
-}
-
-/** Repeats `attempt` until it returns something other than undefined or false. */
-export async function until<T>(attempt: () => Promise<T | undefined | false>): Promise<T> {
-  const elapsedMs = stopwatch();
-  while (elapsedMs() < TIMEOUT_MS) {
-    const result = await attempt();
-    if (result !== undefined && result !== false) return result;
-    await sleep(100);
-  }
-  throw new Error(`timed out waiting for ${attempt}`);
 }
 
 export function stopwatch(): () => number {

@@ -1,6 +1,7 @@
 /** Claims about three nodes. These probes run one at a time, and the crash comes last. */
 import * as apis from '../../../src/protocol/apis';
-import { errorNameOf, Node, requireNoError, stopwatch, takesAtLeast, until } from './client';
+import { until } from '../../support/until';
+import { errorNameOf, Node, requireNoError, stopwatch, takesAtLeast } from './client';
 import type { Claim, Probe } from './probe';
 import { Queue } from './share';
 import {

@@ -1,7 +1,8 @@
 /** Claims about how long a Fetch waits, and what it returns. */
 import { Fetch } from '../../../src/protocol/apis';
 import { buildBatch } from '../../../src/protocol/records/builder';
-import { batchOf, type Draft, type Node, requireNoError, takesAtLeast, until } from './client';
+import { until } from '../../support/until';
+import { batchOf, type Draft, type Node, requireNoError, takesAtLeast } from './client';
 import type { Claim, Probe } from './probe';
 
 export const MAX_WAIT_MS = 8000;

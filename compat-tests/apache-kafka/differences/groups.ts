@@ -2,7 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as apis from '../../../src/protocol/apis';
 import { encodeAssignment, encodeSubscription } from '../../../src/protocol/consumer-protocol';
-import { errorNameOf, requireNoError, stopwatch, takesAtLeast, until } from './client';
+import { until } from '../../support/until';
+import { errorNameOf, requireNoError, stopwatch, takesAtLeast } from './client';
 import { Consumer, intervalProbes } from './members';
 import type { Claim } from './probe';
 

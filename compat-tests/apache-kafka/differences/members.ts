@@ -1,7 +1,8 @@
 /** Members of consumer, share and streams groups, in which the broker assigns the partitions. */
 import type { ResponseOf } from '../../../src/protocol/api';
 import * as apis from '../../../src/protocol/apis';
-import { type Draft, type Node, requireNoError, until } from './client';
+import { until } from '../../support/until';
+import { type Draft, type Node, requireNoError } from './client';
 import type { Probe } from './probe';
 
 export type GroupKind = 'consumer' | 'share' | 'streams';

@@ -3,6 +3,7 @@ import { equal } from 'node:assert/strict';
 import * as apis from '../../../src/protocol/apis';
 import { errorName } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
+import { until } from '../../support/until';
 import {
   batchOf,
   type Connection,
@@ -11,7 +12,6 @@ import {
   type Node,
   requireNoError,
   takesAtLeast,
-  until,
 } from './client';
 import { MAX_WAIT_MS } from './fetch';
 import { intervalProbes, ShareMember } from './members';

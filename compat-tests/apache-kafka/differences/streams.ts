@@ -1,5 +1,7 @@
 /** Claims about streams groups. */
-import { errorNameOf, type Node, stopwatch, until } from './client';
+
+import { until } from '../../support/until';
+import { errorNameOf, type Node, stopwatch } from './client';
 import { intervalProbes, NO_TASKS, StreamsMember, topologyOf } from './members';
 import type { Claim } from './probe';
 

@@ -5,7 +5,6 @@
 import { deepStrictEqual, ok } from 'node:assert';
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { SHARE_STATE_TOPIC } from '../../../src/base/ids';
 import { DeleteShareGroupState } from '../../../src/protocol/apis/delete-share-group-state';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
@@ -28,6 +27,7 @@ import { startOttlaNode, temporaryDir } from '../../support/ottla';
 import type { Server } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
 import { TopicClient } from '../../support/topic-client';
+import { until } from '../../support/until';
 import { compareDumps } from './dumps';
 
 const SETTINGS = [
@@ -107,19 +107,18 @@ async function compare(root: string, servers: Server[]): Promise<void> {
     const kafka = await start(nodes[round], true);
     const ottla = await start(nodes[1 - round] as (typeof nodes)[0], false);
     for (const { api, body } of randomRequests(topicId, round)) {
-      const resultOf = async (client: TopicClient): Promise<object> => {
-        const { results } = await client.ask(api, api.servedVersions[1], body);
-        const result = results[0]?.partitions[0];
-        // Unlike Kafka, ottla stores the epoch of a leader again after a reset.
-        if (!LOADING.includes(result?.errorCode ?? 0)) return { ...result, leaderEpoch: 0 };
-        await sleep(50);
-        return resultOf(client);
-      };
+      const resultOf = (client: TopicClient): Promise<object> =>
+        until(async () => {
+          const { results } = await client.ask(api, api.servedVersions[1], body);
+          const result = results[0]?.partitions[0];
+          // Unlike Kafka, ottla stores the epoch of a leader again after a reset.
+          return !LOADING.includes(result?.errorCode ?? 0) && { ...result, leaderEpoch: 0 };
+        });
       const request = `${api.name} ${JSON.stringify(body)}`;
       const [ours, theirs] = await Promise.all([resultOf(ottla), resultOf(kafka)]);
       deepStrictEqual({ request, ...ours }, { request, ...theirs });
     }
-    for (const client of [kafka, ottla]) while (!(await isPruned(client))) await sleep(100);
+    for (const client of [kafka, ottla]) await until(() => isPruned(client));
     await stopAll();
   }
   for (const { dir } of nodes) ok((await compareDumps(dir)).has('ShareUpdate'));

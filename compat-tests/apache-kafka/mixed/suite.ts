@@ -15,6 +15,7 @@ import { freePort } from '../../support/free-port';
 import { formatOttla, startOttlaNode, temporaryDir } from '../../support/ottla';
 import type { Server } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
+import { until } from '../../support/until';
 
 const PARTITIONS = 3;
 const IDS = [1, 2, 3] as const;
@@ -76,13 +77,11 @@ async function moveReplicas(cluster: MixedCluster): Promise<void> {
     writeFileSync(file, JSON.stringify({ version: 1, partitions }));
     const execute = ['--execute', '--throttle', '50000000'];
     await cluster.reassign(file, ...execute);
-    for (;;) {
-      const told = await cluster.reassign(file, '--verify');
-      if (!told.includes('is still in progress')) {
-        strictEqual(told.match(/is completed/g)?.length, assignment.length);
-        return;
-      }
-    }
+    const report = await until(async () => {
+      const output = await cluster.reassign(file, '--verify');
+      return !output.includes('is still in progress') && output;
+    });
+    strictEqual(report.match(/is completed/g)?.length, assignment.length);
   };
   await moveTo([[2, 3], [3], [1, 2]]);
   await moveTo([
@@ -193,10 +192,10 @@ class MixedCluster {
   }
 
   async untilInSync(topic: string): Promise<void> {
-    for (let attempt = 0; attempt < 20; attempt++) {
-      if ((await this.inSync(topic)).every((count) => count === IDS.length)) return;
-    }
-    throw new Error(`not all are in sync:\n${await this.topics('--describe', '--topic', topic)}`);
+    await until(async () => (await this.inSync(topic)).every((count) => count === IDS.length), {
+      describeTimeout: async () =>
+        `not all are in sync:\n${await this.topics('--describe', '--topic', topic)}`,
+    });
   }
 
   async #described(topic: string): Promise<readonly { leader: number; isr: readonly string[] }[]> {

@@ -1,7 +1,7 @@
 /** Collects the events, the violated guarantees and the figures of a run. */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../../support/until';
 
 const POLL_MS = 50;
 const MAX_PRINTED_VIOLATIONS = 40;
@@ -27,16 +27,15 @@ export class Report {
 
   /** Polls until there is no problem. After the timeout, adds a violation and returns false. */
   async expectWithin(timeoutMs: number, findProblem: FindProblem): Promise<boolean> {
-    const deadlineMs = Date.now() + timeoutMs;
-    for (;;) {
-      const problem = await Promise.resolve().then(findProblem).catch(String);
-      if (problem === undefined) return true;
-      if (Date.now() > deadlineMs) {
-        this.addViolation(`after ${timeoutMs} ms: ${problem}`);
-        return false;
-      }
-      await sleep(POLL_MS);
-    }
+    let problem: string | undefined;
+    const isSolved = async (): Promise<boolean> => {
+      problem = await Promise.resolve().then(findProblem).catch(String);
+      return problem === undefined;
+    };
+    return await until(isSolved, { timeoutMs, intervalMs: POLL_MS }).catch(() => {
+      this.addViolation(`after ${timeoutMs} ms: ${problem}`);
+      return false;
+    });
   }
 
   toString(): string {

@@ -5,6 +5,7 @@ import { CreatePartitions } from '../../../src/protocol/apis/create-partitions';
 import { Metadata } from '../../../src/protocol/apis/metadata';
 import type { LocalCluster } from '../../support/local-cluster';
 import type { Server } from '../../support/process';
+import { until } from '../../support/until';
 
 const TOPIC = 'growing';
 const INITIAL_PARTITIONS = 3;
@@ -52,11 +53,12 @@ async function addPartitions(cluster: LocalCluster, nodeId: number, count: numbe
 }
 
 async function untilNodeHasPartitions(cluster: LocalCluster, nodeId: number, count: number) {
-  for (const untilMs = Date.now() + TIMEOUT_MS; Date.now() < untilMs; await sleep(50)) {
+  const hasPartitions = async (): Promise<boolean> => {
     const { topics } = await cluster.request(Metadata, 12, { topics: null }, nodeId);
-    if (topics.find(({ name }) => name === TOPIC)?.partitions.length === count) return;
-  }
-  throw new Error(`node ${nodeId} does not have ${count} partitions`);
+    return topics.find(({ name }) => name === TOPIC)?.partitions.length === count;
+  };
+  const describeTimeout = () => `node ${nodeId} does not have ${count} partitions`;
+  await until(hasPartitions, { timeoutMs: TIMEOUT_MS, intervalMs: 50, describeTimeout });
 }
 
 async function collectHealthProblems(

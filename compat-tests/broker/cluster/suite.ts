@@ -5,7 +5,6 @@
 import { deepStrictEqual, match, ok, strictEqual } from 'node:assert';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import { consume, dumpDir, produce, tool, topics } from '../../clients/java/tools';
 import { missingKafka } from '../../support/apache-kafka';
 import { freePort } from '../../support/free-port';
@@ -17,6 +16,7 @@ import {
   temporaryDir,
 } from '../../support/ottla';
 import type { OwnBrokersSuite } from '../../support/suite';
+import { until } from '../../support/until';
 
 const values = (count: number): string[] => Array.from({ length: count }, (_, at) => `value ${at}`);
 
@@ -168,12 +168,4 @@ const quorum = (server: string, ...args: string[]): Promise<string> =>
 function directoryOf(dir: string, nodeId: string): string {
   const properties = readFileSync(join(dir, `node-${nodeId}`, 'meta.properties'), 'utf8');
   return /^directory\.id=(.*)$/m.exec(properties)?.[1] ?? '';
-}
-
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  const untilMs = Date.now() + 30_000;
-  while (!(await condition())) {
-    ok(Date.now() < untilMs, `timed out waiting for ${condition}`);
-    await setTimeout(20);
-  }
 }

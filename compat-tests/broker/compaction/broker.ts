@@ -1,13 +1,13 @@
 /** Runs ottla or Apache Kafka with the same settings, and watches the cleaner in their files. */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Channel, channelBuffers } from '../../../src/client/channel';
 import { nodePlatform } from '../../../src/platform/node';
 import { formatKafka, kafkaProperties, startKafka, waitForPort } from '../../support/apache-kafka';
 import { freePort } from '../../support/free-port';
 import { startOttla } from '../../support/ottla';
 import type { Server } from '../../support/process';
+import { until } from '../../support/until';
 
 export type BrokerKind = 'ottla' | 'kafka';
 
@@ -65,9 +65,8 @@ export class Broker {
   }
 
   async until(what: string, isDone: () => boolean | Promise<boolean>, pauseMs = 20): Promise<void> {
-    for (const endMs = Date.now() + TIMEOUT_MS; !(await isDone()); await sleep(pauseMs)) {
-      if (Date.now() > endMs) throw new Error(`timed out before ${what}:\n${this.server.output}`);
-    }
+    const describeTimeout = () => `timed out before ${what}:\n${this.server.output}`;
+    await until(isDone, { timeoutMs: TIMEOUT_MS, intervalMs: pauseMs, describeTimeout });
   }
 
   async stop(signal?: NodeJS.Signals): Promise<void> {

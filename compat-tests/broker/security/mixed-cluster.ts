@@ -16,12 +16,12 @@ import { nodePlatform } from '../../../src/platform/node';
 import { CreateTopics } from '../../../src/protocol/apis/create-topics';
 import { errorName } from '../../../src/protocol/errors';
 import { passwordClient, type SaslClient } from '../../../src/security/sasl/sasl-client';
-import { eventually } from '../../../test/support/eventually';
 import { kafkaTool, startKafka, waitForPort } from '../../support/apache-kafka';
 import { createCa, createCertificate, openssl } from '../../support/certificates';
 import { freePort } from '../../support/free-port';
 import { formatOttla, startOttlaNode } from '../../support/ottla';
 import { runOrThrow, type Server } from '../../support/process';
+import { eventually } from '../../support/until';
 
 export interface MixedSecurity {
   readonly controller: 'Kafka' | 'ottla';

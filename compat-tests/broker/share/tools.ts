@@ -1,11 +1,11 @@
 /** Kafka's tools for share groups and streams groups. The same lines must appear on any broker. */
 import { deepStrictEqual, ok } from 'node:assert';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { OffsetCommit } from '../../../src/protocol/apis/offset-commit';
 import { StreamsGroupHeartbeat } from '../../../src/protocol/apis/streams-group-heartbeat';
 import { Errors } from '../../../src/protocol/errors';
 import { kafkaTool } from '../../support/apache-kafka';
 import { TopicClient } from '../../support/topic-client';
+import { eventually } from '../../support/until';
 
 const TIMEOUT_MS = 120_000;
 const SHARE_GROUPS = 'consumer.group.ShareGroupCommand';
@@ -161,16 +161,4 @@ function toolOf(server: string, name: string, common = '') {
     ok(expected.test(printed), `${name} ${line} printed no ${expected}:\n${printed}`);
   };
   return { run, prints };
-}
-
-/** Repeats the step until it succeeds. Rejects with its last failure if that takes too long. */
-async function eventually(step: () => Promise<unknown>): Promise<void> {
-  for (const deadline = Date.now() + TIMEOUT_MS; ; await sleep(200)) {
-    try {
-      await step();
-      return;
-    } catch (error) {
-      if (Date.now() > deadline) throw error;
-    }
-  }
 }

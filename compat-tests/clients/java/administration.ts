@@ -2,10 +2,10 @@
 import { match, ok } from 'node:assert';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import { kafkaTool } from '../../support/apache-kafka';
 import { startOttla, temporaryDir } from '../../support/ottla';
 import { type SharedBrokerCase, unique } from '../../support/suite';
+import { until } from '../../support/until';
 import { produce, tool, topics } from './tools';
 
 export const administrationCases: readonly SharedBrokerCase[] = [
@@ -71,11 +71,7 @@ async function moveReplica(): Promise<void> {
     const move = (step: string): Promise<string> =>
       tool('reassign.ReassignPartitionsCommand', server, '--reassignment-json-file', file, step);
     match(await move('--execute'), /Successfully started moving log directory/);
-    const untilMs = Date.now() + 30_000;
-    while (!/replica .* completed successfully/.test(await move('--verify'))) {
-      ok(Date.now() < untilMs, 'the replica has moved in time');
-      await setTimeout(100);
-    }
+    await until(async () => /replica .* completed successfully/.test(await move('--verify')));
     ok(await isIn(to));
   } finally {
     await ottla.stop();

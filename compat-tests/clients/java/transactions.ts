@@ -9,6 +9,7 @@ import { runInLongLivedJvm } from '../../support/apache-kafka';
 import { freePort } from '../../support/free-port';
 import { startOttla, startOttlaCluster, temporaryDir } from '../../support/ottla';
 import { type SharedBrokerCase, unique } from '../../support/suite';
+import { until } from '../../support/until';
 import { withKafka } from './log-dirs';
 import { dumpDir, dumpLogs, tool, topics } from './tools';
 import { Clients } from './transaction-steps';
@@ -366,11 +367,6 @@ async function onThreeNodes(): Promise<void> {
     await cluster.stop();
     dir.end();
   }
-}
-
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  const untilMs = Date.now() + 30_000;
-  while (!(await condition())) ok(Date.now() < untilMs, `timed out waiting for ${condition}`);
 }
 
 export const transactionCases: readonly SharedBrokerCase[] = [

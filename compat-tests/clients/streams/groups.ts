@@ -2,9 +2,8 @@
  * Kafka Streams with `group.protocol=streams` (KIP-1071). Two instances with standby tasks count
  * words exactly once, while one of them is killed. The same scenario also runs on Apache Kafka.
  */
-import { deepStrictEqual, ok } from 'node:assert';
+import { deepStrictEqual } from 'node:assert';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { tasksOf } from '../../../src/group/streams/tasks';
 import { StreamsGroupDescribe } from '../../../src/protocol/apis/streams-group-describe';
@@ -13,6 +12,7 @@ import { startOttla, temporaryDir } from '../../support/ottla';
 import { Server } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
 import { TopicClient } from '../../support/topic-client';
+import { until } from '../../support/until';
 import { missingStreams } from './counter';
 
 const TIMEOUT_MS = 180_000;
@@ -44,14 +44,19 @@ async function survivesAKill(server: string, root: string): Promise<void> {
   let rounds = 0;
 
   /** With `isWriting`, each word is written once more while it waits. */
-  async function until(what: string, isTrue: () => unknown, isWriting = true): Promise<void> {
-    for (const end = Date.now() + TIMEOUT_MS; !(await isTrue()); await sleep(POLL_MS)) {
-      const tail = survivor.output.replaceAll('counted\n', '').slice(-5000);
-      ok(Date.now() < end && survivor.exitCode === null, `expected that ${what}\n${tail}`);
-      if (!isWriting) continue;
-      await producer.send({ topic: 'words', messages: WORDS.map((value) => ({ value })) });
-      rounds++;
-    }
+  async function waitFor(what: string, isTrue: () => unknown, isWriting = true): Promise<void> {
+    const describeTimeout = () =>
+      `expected that ${what}\n${survivor.output.replaceAll('counted\n', '').slice(-5000)}`;
+    const attempt = async (): Promise<boolean> => {
+      if (await isTrue()) return true;
+      if (survivor.exitCode !== null) throw new Error(describeTimeout());
+      if (isWriting) {
+        await producer.send({ topic: 'words', messages: WORDS.map((value) => ({ value })) });
+        rounds++;
+      }
+      return false;
+    };
+    await until(attempt, { timeoutMs: TIMEOUT_MS, intervalMs: POLL_MS, describeTimeout });
   }
   const describe = async () => {
     const request = { groupIds: ['app'], includeAuthorizedOperations: false };
@@ -70,17 +75,20 @@ async function survivesAKill(server: string, root: string): Promise<void> {
 
   try {
     await producer.connect();
-    await until('four threads have their tasks', () => isStableWith(4));
+    await waitFor('four threads have their tasks', () => isStableWith(4));
     const stateful = (await tasksIn('victim', 'activeTasks')).filter((id) => id.startsWith('1_'));
     deepStrictEqual(await tasksIn('survivor', 'standbyTasks'), stateful);
-    await until('the instances know each other', () => knownHosts() === 'hosts [survivor, victim]');
+    await waitFor(
+      'the instances know each other',
+      () => knownHosts() === 'hosts [survivor, victim]',
+    );
     const seen = victim.stdout.length;
-    await until('the victim is counting', () => victim.stdout.includes('counted', seen + 200));
+    await waitFor('the victim is counting', () => victim.stdout.includes('counted', seen + 200));
     await victim.stop('SIGKILL');
 
-    await until('the survivor has all tasks', () => isStableWith(2));
+    await waitFor('the survivor has all tasks', () => isStableWith(2));
     deepStrictEqual((await tasksIn('survivor', 'activeTasks')).length, 2 * PARTITIONS);
-    await until('the victim is forgotten', () => knownHosts() === 'hosts [survivor]');
+    await waitFor('the victim is forgotten', () => knownHosts() === 'hosts [survivor]');
 
     // A word that is lost or counted twice would break the sequence of its counts.
     const counts = new Map(WORDS.map((word) => [word, [] as number[]]));
@@ -90,7 +98,7 @@ async function survivesAKill(server: string, root: string): Promise<void> {
         void counts.get(String(key))?.push(Number(value)),
     });
     const isComplete = () => [...counts.values()].every(({ length }) => length >= rounds);
-    await until(`each word is counted ${rounds} times`, isComplete, false);
+    await waitFor(`each word is counted ${rounds} times`, isComplete, false);
     await survivor.stop();
     deepStrictEqual((await describe())?.groupState, 'Empty');
     const expected = Array.from({ length: rounds }, (_, index) => index + 1);

@@ -5,7 +5,6 @@
 import { deepStrictEqual, ok } from 'node:assert';
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { Fetch } from '../../../src/protocol/apis/fetch';
 import { batchPositions } from '../../../src/protocol/records/batches';
@@ -16,6 +15,7 @@ import { COMMAND, type OttlaProcess, startOttla, temporaryDir } from '../../supp
 import { runOrThrow, Server } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
 import { TopicClient } from '../../support/topic-client';
+import { until } from '../../support/until';
 import { consume } from '../java/tools';
 import { compileCounter, missingStreams } from './counter';
 
@@ -64,15 +64,17 @@ class Deployment {
   /** A rejection counts as "not yet". */
   async until(what: string, isTrue: () => Promise<boolean> | boolean): Promise<void> {
     let failure: unknown = '';
-    for (const end = Date.now() + TIMEOUT_MS; Date.now() < end; await sleep(POLL_MS)) {
-      if (this.#application?.exitCode !== null) break;
+    const describeTimeout = () => `expected that ${what} ${failure}\n${this.output.slice(-5000)}`;
+    const attempt = async (): Promise<boolean> => {
+      if (this.#application?.exitCode !== null) throw new Error(describeTimeout());
       try {
-        if (await isTrue()) return;
+        return await isTrue();
       } catch (error) {
         failure = error;
+        return false;
       }
-    }
-    throw new Error(`expected that ${what} ${failure}\n${this.output.slice(-5000)}`);
+    };
+    await until(attempt, { timeoutMs: TIMEOUT_MS, intervalMs: POLL_MS, describeTimeout });
   }
 
   /** Calls `write` until compaction has removed records from the start of the topic. */

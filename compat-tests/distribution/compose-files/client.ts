@@ -1,9 +1,9 @@
 /** Uses a cluster with kafkajs. It runs on the host, and as a bundle in a container. */
 import { randomUUID } from 'node:crypto';
 import { connect } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { type ISocketFactory, Kafka, logLevel, Partitioners, type SASLOptions } from 'kafkajs';
+import { eventually } from '../../support/until';
 
 export interface Login {
   readonly mechanism: 'plain' | 'scram-sha-256' | 'scram-sha-512' | 'oauthbearer';
@@ -37,17 +37,6 @@ export interface Outcome {
 const TIMEOUT_MS = 60_000;
 /** The certificates of examples are often weak, expired or for another name. */
 const ACCEPT_ALL = { rejectUnauthorized: false, ciphers: 'DEFAULT:@SECLEVEL=0' };
-
-/** Calls `action` until it succeeds. After the timeout, rejects with its last error. */
-export async function eventually<T>(action: () => Promise<T>, timeoutMs = TIMEOUT_MS): Promise<T> {
-  for (const end = Date.now() + timeoutMs; ; await sleep(1000)) {
-    try {
-      return await action();
-    } catch (error) {
-      if (Date.now() > end) throw error;
-    }
-  }
-}
 
 /** Checks the size of the cluster, and sends a record through each broker to a group. */
 async function useCluster(task: Task): Promise<Outcome> {

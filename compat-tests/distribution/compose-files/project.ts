@@ -1,10 +1,10 @@
 /** Runs one compose file with ottla's image, and checks that its services work. */
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { dockerArgsToEmpty } from '../../support/mounted-dir';
 import { run, runOrThrow } from '../../support/process';
-import { eventually, type Outcome, type Task, useClusters } from './client';
+import { eventually, until } from '../../support/until';
+import { type Outcome, type Task, useClusters } from './client';
 import {
   attemptsOf,
   type ClientLocation,
@@ -136,8 +136,9 @@ export class Project {
         const tasks = attempts
           .filter((attempt) => attempt.place === place)
           .map((attempt) => ({ ...attempt, isLocal: place !== 'network', brokers: size }));
+        const pace = { timeoutMs: 30_000, intervalMs: 1000 };
         // Without a health check, nothing says when the broker listens.
-        const outcomes = await eventually(() => this.#use(place, container, tasks), 30_000).catch(
+        const outcomes = await eventually(() => this.#use(place, container, tasks), pace).catch(
           async ({ message }: Error) => {
             await this.#waitingFor(await this.#containers());
             throw new Error(`client (${place}): ${message}`);
@@ -203,12 +204,14 @@ export class Project {
 
   /** Waits until all nodes are healthy and all tools have exited with 0. */
   async #settle(): Promise<Container[]> {
-    for (const end = Date.now() + TIMEOUT_MS; ; await sleep(2000)) {
+    let waiting: string | undefined;
+    const attempt = async () => {
       const containers = await this.#containers();
-      const waiting = await this.#waitingFor(containers);
-      if (waiting === undefined) return containers;
-      if (Date.now() > end) throw new Error(waiting);
-    }
+      waiting = await this.#waitingFor(containers);
+      return waiting === undefined && containers;
+    };
+    const describeTimeout = () => `${waiting}`;
+    return await until(attempt, { timeoutMs: TIMEOUT_MS, intervalMs: 2000, describeTimeout });
   }
 
   /** Returns what is not ready yet. Rejects if a container has failed. */

@@ -3,7 +3,6 @@ import { equal, ok } from 'node:assert';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, delimiter, join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import { systemErrorCode } from '../../../src/base/system-error';
 import { QUICK_JVM } from '../../support/apache-kafka';
 import { cacheDir, installFromCondaForge } from '../../support/cache';
@@ -16,6 +15,7 @@ import {
   runOrThrow,
 } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
+import { until } from '../../support/until';
 import { ROOT } from '../../testing/embed/project';
 
 export { ROOT };
@@ -187,13 +187,11 @@ export function replaceIn(file: string, old: string | RegExp, text: string): voi
 
 /** Resolves when a process has ended. After a minute, it kills the process and rejects. */
 export async function waitForExit(pid: number): Promise<void> {
-  const deadline = Date.now() + 60_000;
-  while (await isRunning(pid)) {
-    if (Date.now() > deadline) {
-      process.kill(pid, 'SIGKILL');
-      throw new Error(`The process ${pid} has not ended.`);
-    }
-    await setTimeout(50);
+  try {
+    await until(async () => !(await isRunning(pid)), { timeoutMs: 60_000 });
+  } catch (cause) {
+    process.kill(pid, 'SIGKILL');
+    throw new Error(`The process ${pid} has not ended.`, { cause });
   }
 }
 

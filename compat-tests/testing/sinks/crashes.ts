@@ -1,7 +1,7 @@
 /** Shows with SIGKILL, and without `checkGuarantee`, which wallets lose or repeat messages. */
 import { deepStrictEqual } from 'node:assert/strict';
-import { until } from '../../apache-kafka/differences/client';
 import type { Postgres } from '../../support/postgres';
+import { until } from '../../support/until';
 import { Host, type Service } from '../services/host';
 import type { Undo } from './database';
 import { Fixture, GROUP, LONG_TIMEOUT } from './fixture';

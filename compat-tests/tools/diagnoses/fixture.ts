@@ -2,6 +2,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { type Admin, Kafka, logLevel } from 'kafkajs';
 import type { RunningBroker, RunningCluster } from '../../../src';
+import { until } from '../../support/until';
 import type { ConsumerOptions, HostPool, Library, ServiceName } from '../../testing/services/host';
 
 export const LONG_TIMEOUT = { timeout: 60_000 };
@@ -93,7 +94,7 @@ export class Fixture {
   }
 
   async until(condition: () => Promise<boolean>): Promise<void> {
-    while (!this.#isFinished && !(await condition())) await setTimeout(200);
+    await until(() => this.#isFinished || condition(), { intervalMs: 200 });
   }
 
   /** Repeats the step until the scenario ends. */

@@ -14,6 +14,7 @@ import { LocalCluster } from '../../support/local-cluster';
 import { COMMAND, formatOttla, startOttlaNode, temporaryDir } from '../../support/ottla';
 import { run, runOrThrow } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
+import { eventually } from '../../support/until';
 import { missingPrometheus, Prometheus, programOf, RULES } from './prometheus';
 
 const TOKEN = 'token-of-the-test';
@@ -159,17 +160,6 @@ async function startLoad({ bootstrapServers }: LocalCluster): Promise<() => Prom
     isStopped = true;
     await writing.finally(() => Promise.all([producer.disconnect(), consumer.disconnect()]));
   };
-}
-
-/** Prometheus needs some scrapes. Rejects with the last failure of `check`. */
-async function eventually(check: () => Promise<void>): Promise<void> {
-  for (const untilMs = Date.now() + 90_000; ; await sleep(500)) {
-    try {
-      return await check();
-    } catch (error) {
-      if (Date.now() > untilMs) throw error;
-    }
-  }
 }
 
 /** The queries of the panels and of the variables, as Grafana sends them with "All" selected. */

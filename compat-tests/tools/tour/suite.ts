@@ -6,11 +6,11 @@ import { deepStrictEqual, ok, strictEqual } from 'node:assert';
 import { randomUUID } from 'node:crypto';
 import { readFileSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { eventually } from '../../../test/support/eventually';
 import { freePort, reserve } from '../../support/free-port';
 import { temporaryDir } from '../../support/ottla';
 import { isInstalled, Server } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
+import { eventually } from '../../support/until';
 
 interface Step {
   readonly script: string;
@@ -81,7 +81,7 @@ function readSteps(firstPort: number): Step[] {
 }
 
 async function checkStep(shell: Server, { script, expectedOutput }: Step): Promise<void> {
-  const compareOutput = async (): Promise<true> => {
+  const compareOutput = async (): Promise<void> => {
     const output = await runScript(shell, script);
     const message = [
       `$ ${script}\n${output}`,
@@ -89,7 +89,6 @@ async function checkStep(shell: Server, { script, expectedOutput }: Step): Promi
       `Standard error:\n${shell.stderr}`,
     ].join('\n');
     strictEqual(normalize(output), normalize(expectedOutput), message);
-    return true;
   };
 
   if (!READ_ONLY_SCRIPT.test(script)) {
@@ -97,8 +96,8 @@ async function checkStep(shell: Server, { script, expectedOutput }: Step): Promi
     return;
   }
   // Rebalances, elections and compaction finish in the background, so the page tells the reader to
-  // look again. After a timeout, the last difference says more than the timeout itself.
-  await eventually(compareOutput).catch((timeout: Error) => Promise.reject(timeout.cause));
+  // look again.
+  await eventually(compareOutput);
 }
 
 /** Returns the standard output. The script cannot read the input that is meant for the shell. */

@@ -1,7 +1,7 @@
 /** The workers of one client, their input and output topics, their faults and their checks. */
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { seededRandom } from '../../../../test/support/seeded-random';
+import { until } from '../../../support/until';
 import { sleepUnlessAborted } from '../faults';
 import { formatCounts } from '../report';
 import type { RunContext } from '../run';
@@ -210,9 +210,9 @@ export class Pipeline {
   async #waitForCommits(signal: AbortSignal): Promise<void> {
     const enough = this.#outcomes.committed + COMMITS_BEFORE_FAULT;
     const deadlineMs = Date.now() + COMMITS_TIMEOUT_MS;
-    while (this.#outcomes.committed < enough && Date.now() < deadlineMs && !signal.aborted) {
-      await sleep(100);
-    }
+    await until(
+      () => this.#outcomes.committed >= enough || Date.now() >= deadlineMs || signal.aborted,
+    );
   }
 
   async #stopWorkers(): Promise<void> {

@@ -2,7 +2,6 @@
 import { randomUUID } from 'node:crypto';
 import { chmodSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { cacheDir, installFromCondaForge } from '../../../support/cache';
 import { dockerArgsToEmpty } from '../../../support/mounted-dir';
 import { temporaryDir } from '../../../support/ottla';
@@ -13,6 +12,7 @@ import {
   run,
   Server,
 } from '../../../support/process';
+import { until } from '../../../support/until';
 import type { Engine } from './engine';
 
 export interface ImageCase {
@@ -206,11 +206,13 @@ export class Container {
 
   /** Rejects if the container ends first, or after two minutes. */
   async until(what: string, isReached: () => Promise<boolean>): Promise<void> {
-    for (const end = Date.now() + WAIT_MS; Date.now() < end; await sleep(100)) {
+    const attempt = async (): Promise<boolean> => {
       const isRunning = (await this.inspect('{{.State.Running}}')) === 'true';
-      if (await isReached()) return;
+      if (await isReached()) return true;
       if (!isRunning) throw new Error(`the container has ended before ${what}`);
-    }
-    throw new Error(`timed out waiting for ${what}`);
+      return false;
+    };
+    const describeTimeout = () => `timed out waiting for ${what}`;
+    await until(attempt, { timeoutMs: WAIT_MS, describeTimeout });
   }
 }
