@@ -7,126 +7,82 @@
 import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { suite as damagedBatches } from './apache-kafka/damaged-batches/suite';
-import { suites as differences } from './apache-kafka/differences/suite';
-import { suite as facts } from './apache-kafka/facts/suite';
-import { suite as apacheKafka } from './apache-kafka/integration-tests/suite';
-import { suite as shareState } from './apache-kafka/kafka-log-dirs/share-state';
-import { suites as kafkaDirs } from './apache-kafka/kafka-log-dirs/suite';
-import { suite as mixed } from './apache-kafka/mixed/suite';
-import { suites as moving } from './apache-kafka/moving/suite';
-import { suites as chaos } from './broker/chaos/suite';
-import { suite as cluster } from './broker/cluster/suite';
-import { suite as compaction } from './broker/compaction/suite';
-import { suite as disks } from './broker/disks/suite';
-import { suites as groups } from './broker/groups/suite';
-import { suite as memory } from './broker/memory/suite';
-import { suites as security } from './broker/security/suite';
-import { suites as share } from './broker/share/suite';
-import { suite as java } from './clients/java/suite';
-import { suite as kafkajs } from './clients/kafkajs/suite';
-import { suite as kcat } from './clients/kcat/suite';
-import { suite as librdkafkaGroups } from './clients/librdkafka/consumer-protocol';
-import { suites as librdkafkaShare } from './clients/librdkafka/share-consumer';
-import { suite as librdkafka } from './clients/librdkafka/suite';
-import { suite as oldClients } from './clients/old-clients/suite';
-import * as streamsGroups from './clients/streams/groups';
-import { suite as streams } from './clients/streams/suite';
-import { suites as api } from './distribution/api/suite';
-import { suites as image } from './distribution/image/suite';
-import { suites as install } from './distribution/install/suite';
-import { suites as packages } from './distribution/packages/suite';
-import { suite as release } from './distribution/release/suite';
-import { suite as site } from './distribution/site/suite';
-import { suites as windows } from './distribution/windows/suite';
 import { commandLine, numberOf, oneOf } from './support/command-line';
 import { commonOptions } from './support/ottla';
 import { type Command, runSuites } from './support/runner';
 import type { AnySuite } from './support/suite';
-import { suite as clients } from './testing/clients/suite';
-import { suites as examples } from './testing/embed/examples';
-import { suite as httpMocks } from './testing/embed/mocks';
-import { suites as nodeVersions } from './testing/embed/node-versions';
-import { suite as embed } from './testing/embed/suite';
-import { suite as falsePasses } from './testing/false-passes/suite';
-import { suite as guarantees } from './testing/guarantees/suite';
-import { suite as idle } from './testing/idle/suite';
-import { suites as options } from './testing/options/suite';
-import { suite as productionSettings } from './testing/production-settings/suite';
-import { suites as randomResets } from './testing/reset/random';
-import { suite as resetStreams } from './testing/reset/streams';
-import { suites as reset } from './testing/reset/suite';
-import { suite as sinkRecipes } from './testing/sink-recipes/suite';
-import { suite as sinks } from './testing/sinks/suite';
-import { suites as commands } from './tools/commands/suite';
-import { suite as consoleOfKafka } from './tools/console/suite';
-import { suites as diagnoses } from './tools/diagnoses/suite';
-import { suite as kafkaTools } from './tools/kafka-tools/suite';
-import { suite as prometheus } from './tools/prometheus/suite';
-import { suite as registryAvro } from './tools/registry/avro';
-import { suite as registryProtoc } from './tools/registry/protobuf';
-import { suites as serializers } from './tools/registry/serializers';
-import { suite as tour } from './tools/tour/suite';
 
-const SUITES: readonly AnySuite[] = [
-  apacheKafka,
-  ...api,
-  clients,
-  cluster,
-  ...commands,
-  compaction,
-  consoleOfKafka,
-  ...chaos,
-  damagedBatches,
-  ...diagnoses,
-  ...differences,
-  disks,
-  embed,
-  ...examples,
-  facts,
-  falsePasses,
-  ...groups,
-  guarantees,
-  httpMocks,
-  idle,
-  ...image,
-  ...install,
-  java,
-  ...kafkaDirs,
-  kafkajs,
-  kafkaTools,
-  kcat,
-  librdkafka,
-  librdkafkaGroups,
-  ...librdkafkaShare,
-  memory,
-  mixed,
-  ...moving,
-  ...nodeVersions,
-  oldClients,
-  ...options,
-  ...packages,
-  productionSettings,
-  prometheus,
-  ...randomResets,
-  registryAvro,
-  registryProtoc,
-  release,
-  ...reset,
-  resetStreams,
-  ...security,
-  ...serializers,
-  ...share,
-  shareState,
-  sinks,
-  sinkRecipes,
-  site,
-  streams,
-  streamsGroups.onKafka,
-  streamsGroups.onOttla,
-  tour,
-  ...windows,
-];
+/** CI starts a process for each suite, and loading all suites would cost each of them seconds. */
+const LOADERS: Readonly<Record<string, () => AnySuite | readonly AnySuite[]>> = {
+  'apache-kafka': () => require('./apache-kafka/integration-tests/suite').suite,
+  api: () => require('./distribution/api/suite').suites,
+  chaos: () => require('./broker/chaos/suite').suites,
+  clients: () => require('./testing/clients/suite').suite,
+  cluster: () => require('./broker/cluster/suite').suite,
+  commands: () => require('./tools/commands/suite').suites,
+  compaction: () => require('./broker/compaction/suite').suite,
+  console: () => require('./tools/console/suite').suite,
+  'damaged-batches': () => require('./apache-kafka/damaged-batches/suite').suite,
+  diagnoses: () => require('./tools/diagnoses/suite').suites,
+  differences: () => require('./apache-kafka/differences/suite').suites,
+  'differences-kafka': () => require('./apache-kafka/differences/suite').suites,
+  disks: () => require('./broker/disks/suite').suite,
+  embed: () => require('./testing/embed/suite').suite,
+  examples: () => require('./testing/embed/examples').suites,
+  facts: () => require('./apache-kafka/facts/suite').suite,
+  'false-passes': () => require('./testing/false-passes/suite').suite,
+  groups: () => require('./broker/groups/suite').suites,
+  'groups-kafka': () => require('./broker/groups/suite').suites,
+  'groups-librdkafka': () => require('./clients/librdkafka/consumer-protocol').suite,
+  guarantees: () => require('./testing/guarantees/suite').suite,
+  'http-mocks': () => require('./testing/embed/mocks').suite,
+  idle: () => require('./testing/idle/suite').suite,
+  image: () => require('./distribution/image/suite').suites,
+  install: () => require('./distribution/install/suite').suites,
+  java: () => require('./clients/java/suite').suite,
+  'kafka-log-dirs': () => require('./apache-kafka/kafka-log-dirs/suite').suites,
+  'kafka-log-dirs-and-back': () => require('./apache-kafka/kafka-log-dirs/suite').suites,
+  'kafka-tools': () => require('./tools/kafka-tools/suite').suite,
+  kafkajs: () => require('./clients/kafkajs/suite').suite,
+  kcat: () => require('./clients/kcat/suite').suite,
+  librdkafka: () => require('./clients/librdkafka/suite').suite,
+  memory: () => require('./broker/memory/suite').suite,
+  mixed: () => require('./apache-kafka/mixed/suite').suite,
+  'mixed-security': () => require('./broker/security/suite').suites,
+  moving: () => require('./apache-kafka/moving/suite').suites,
+  'moving-clusters': () => require('./apache-kafka/moving/suite').suites,
+  node: () => require('./testing/embed/node-versions').suites,
+  'old-clients': () => require('./clients/old-clients/suite').suite,
+  options: () => require('./testing/options/suite').suites,
+  packages: () => require('./distribution/packages/suite').suites,
+  'production-settings': () => require('./testing/production-settings/suite').suite,
+  prometheus: () => require('./tools/prometheus/suite').suite,
+  'registry-avro': () => require('./tools/registry/avro').suite,
+  'registry-protoc': () => require('./tools/registry/protobuf').suite,
+  'registry-serializers': () => require('./tools/registry/serializers').suites,
+  'registry-serializers-go': () => require('./tools/registry/serializers').suites,
+  release: () => require('./distribution/release/suite').suite,
+  reset: () => require('./testing/reset/suite').suites,
+  'reset-cluster': () => require('./testing/reset/suite').suites,
+  'reset-random': () => require('./testing/reset/random').suites,
+  'reset-random-cluster': () => require('./testing/reset/random').suites,
+  'reset-streams': () => require('./testing/reset/streams').suite,
+  security: () => require('./broker/security/suite').suites,
+  share: () => require('./broker/share/suite').suites,
+  'share-kafka': () => require('./broker/share/suite').suites,
+  'share-librdkafka': () => require('./clients/librdkafka/share-consumer').suites,
+  'share-librdkafka-kafka': () => require('./clients/librdkafka/share-consumer').suites,
+  'share-more': () => require('./broker/share/suite').suites,
+  'share-state': () => require('./apache-kafka/kafka-log-dirs/share-state').suite,
+  'sink-recipes': () => require('./testing/sink-recipes/suite').suite,
+  sinks: () => require('./testing/sinks/suite').suite,
+  site: () => require('./distribution/site/suite').suite,
+  'streams-connect': () => require('./clients/streams/suite').suite,
+  'streams-groups': () => require('./clients/streams/groups').suites,
+  'streams-groups-kafka': () => require('./clients/streams/groups').suites,
+  tour: () => require('./tools/tour/suite').suite,
+  windows: () => require('./distribution/windows/suite').suites,
+};
 const SCHEDULE: readonly { name: string; scope: string; load: string }[] = require('./schedule');
 const LOADS = [...new Set(SCHEDULE.map(({ load }) => load))];
 const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [--oauth] [--rounds N]
@@ -194,7 +150,7 @@ function parse(args: readonly string[]): Command | 'list' | undefined {
     throw new Error('--write-docs needs the results of all tests: remove --only and --sample');
   }
   commonOptions.push(...values.set.flatMap((setting) => ['--set', setting]));
-  const known = SUITES.map(({ name }) => name);
+  const known = Object.keys(LOADERS);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) throw new Error(`there is no suite '${unknown}'`);
   const load = values.load && oneOf('load', LOADS, values.load);
@@ -244,15 +200,23 @@ function list(): void {
   }
 }
 
+/** A file can export several suites, and a suite can have several parts with the same name. */
 function suitesNamed(name: string): AnySuite[] {
-  return SUITES.filter((suite) => suite.name === name);
+  const exported = [LOADERS[name]?.() ?? []].flat();
+  const unlisted = exported.find((suite) => !(suite.name in LOADERS));
+  if (unlisted) throw new Error(`add the suite ${unlisted.name} to run.ts and schedule.js`);
+  const parts = exported.filter((suite) => suite.name === name);
+  if (parts.length === 0) throw new Error(`run.ts loads no suite for the name ${name}`);
+  return parts;
 }
 
 /** A suite without a row would never run, and a row without a suite would run nothing. */
 function checkSchedule(): void {
-  const unscheduled = SUITES.find(({ name }) => !SCHEDULE.some((row) => row.name === name));
-  if (unscheduled) throw new Error(`add the suite ${unscheduled.name} to schedule.js`);
-  const unknown = SCHEDULE.find(({ name }) => suitesNamed(name).length === 0);
+  const unscheduled = Object.keys(LOADERS).find(
+    (name) => !SCHEDULE.some((row) => row.name === name),
+  );
+  if (unscheduled) throw new Error(`add the suite ${unscheduled} to schedule.js`);
+  const unknown = SCHEDULE.find(({ name }) => !(name in LOADERS));
   if (unknown) throw new Error(`schedule.js names ${unknown.name}, but there is no such suite`);
 }
 

@@ -118,12 +118,14 @@ function suiteOf(name: string, run: (root: string) => Promise<void>): OwnBrokers
   return { name, broker: 'own', missing: missingStreams, cases: [{ name: title, run: inDir }] };
 }
 
-export const onOttla = suiteOf('streams-groups', async (root) => {
+const onOttla = suiteOf('streams-groups', async (root) => {
   const flags = SETTINGS.flatMap((setting) => ['--set', setting]);
   const ottla = await startOttla(join(root, 'data'), flags);
   await survivesAKill(ottla.bootstrapServers, root).finally(() => ottla.stop());
 });
 
-export const onKafka = suiteOf('streams-groups-kafka', (root) =>
+const onKafka = suiteOf('streams-groups-kafka', (root) =>
   withNewKafka(`\n${SETTINGS.join('\n')}\n`, (server) => survivesAKill(server, root)),
 );
+
+export const suites = [onOttla, onKafka];
