@@ -1,5 +1,17 @@
 /** Installs the package in small projects, like npm does. */
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { runOrThrow } from '../../support/process';
@@ -14,6 +26,7 @@ const TOOLS = [
 export const QUIET_ENV = { KAFKAJS_NO_PARTITIONER_WARNING: '1', NO_COLOR: '1' };
 
 interface Manifest {
+  readonly files: readonly string[];
   readonly dependencies: Readonly<Record<string, string>>;
   readonly devDependencies: Readonly<Record<string, string>>;
   readonly bin?: string | Readonly<Record<string, string>>;
@@ -22,20 +35,46 @@ interface Manifest {
 export const manifestIn = (dir: string): Manifest =>
   JSON.parse(readFileSync(join(dir, 'package.json'), 'utf8'));
 
+const PACKED_DIR = join(ROOT, 'build/packed');
 let packed: Promise<string> | undefined;
 
-/** Builds and packs the package once. Returns the path of the archive. */
+/** Builds and packs the package, unless another suite has. Returns the path of the archive. */
 export function packedPackage(): Promise<string> {
   packed ??= pack();
   return packed;
 }
 
+/** Changes whenever a file of the package changes. */
+async function hashPackageState(): Promise<string> {
+  // The build records the state of everything that dist/ is made of.
+  await runOrThrow(process.execPath, ['scripts/build.js'], { cwd: ROOT, timeoutMs: 600_000 });
+  const sources = readFileSync(join(ROOT, 'dist/sources.cache'), 'utf8');
+  const paths = manifestIn(ROOT)
+    .files.filter((name) => !/^!?dist\b/.test(name))
+    .flatMap((name) => withDescendants(join(ROOT, name)));
+  return hash('sha256', [sources, ...paths.map((path) => statSync(path).ctimeMs)].join());
+}
+
+function withDescendants(path: string): string[] {
+  if (!statSync(path).isDirectory()) return [path];
+  return [path, ...readdirSync(path).flatMap((name) => withDescendants(join(path, name)))];
+}
+
 async function pack(): Promise<string> {
-  const dir = mkdtempSync(join(tmpdir(), 'ottla-package-'));
-  process.on('exit', () => rmSync(dir, { recursive: true, force: true }));
+  const state = await hashPackageState();
+  const archive = join(PACKED_DIR, `${state}.tgz`);
+  if (existsSync(archive)) return archive;
+  mkdirSync(PACKED_DIR, { recursive: true });
+  for (const name of readdirSync(PACKED_DIR).filter((other) => !other.startsWith(state))) {
+    rmSync(join(PACKED_DIR, name), { recursive: true, force: true });
+  }
+  // A suite that runs at the same time must never read an incomplete archive.
+  const dir = mkdtempSync(join(PACKED_DIR, state));
   const args = ['pack', '--silent', '--pack-destination', dir];
   const { stdout } = await runOrThrow('npm', args, { cwd: ROOT, timeoutMs: 600_000 });
-  return join(dir, stdout.trim());
+  renameSync(join(dir, stdout.trim()), archive);
+  rmSync(dir, { recursive: true });
+  return archive;
 }
 
 /**
