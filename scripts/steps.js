@@ -9,7 +9,8 @@
  * - `once`: it is one check.
  * - `never`: it only installs something, so it counts only if it fails.
  *
- * With a `niceness`, a step gets the CPU time that other steps leave.
+ * With a `niceness`, a step gets the CPU time that other steps leave. `env` has additional
+ * environment variables.
  */
 const { spawn } = require('node:child_process');
 const { createInterface } = require('node:readline');
@@ -130,11 +131,12 @@ function countsOfStep({ counts }, exitCode, printed) {
 }
 
 /** Runs one step and shows its output. Resolves with its exit code, counts, output and CPU time. */
-function execute({ command, niceness }, say) {
+function execute({ command, niceness, env }, say) {
   return new Promise((resolve) => {
     const nice = niceness === undefined ? [] : ['nice', '-n', `${niceness}`];
     const child = spawn('/bin/sh', ['-c', WITH_CPU_TIME, 'sh', ...nice, ...command], {
       stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+      env: { ...process.env, ...env },
     });
     let times = '';
     child.stdio[3].on('data', (chunk) => {

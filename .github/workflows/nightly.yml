@@ -1,4 +1,5 @@
-# Runs what takes too long for every change: the long suites and the instruction counts.
+# Runs what takes too long for every change: `.ci/run --all --full`, in the jobs that scripts/ci.js
+# derives from the recorded times of its steps.
 # It also tests the dependencies that a user would get today.
 name: nightly
 
@@ -11,9 +12,32 @@ permissions:
   contents: read
 
 jobs:
-  all:
+  plan:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 5
+    outputs:
+      jobs: ${{ steps.list.outputs.jobs }}
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
+        with:
+          node-version: 24
+      - id: list
+        run: |
+          jobs=$(node scripts/ci.js --all --full --list-jobs)
+          echo "jobs=$jobs" >> "$GITHUB_OUTPUT"
+
+  all:
+    name: job ${{ matrix.job }} (${{ matrix.longest }})
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        include: ${{ fromJSON(needs.plan.outputs.jobs) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ matrix.minutes }}
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
@@ -27,7 +51,7 @@ jobs:
           cache: false
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
       - run: sudo bash .ci/install --all
-      - run: bash .ci/run --all --full
+      - run: bash .ci/run --all --full --job ${{ matrix.job }}
 
   newest-dependencies:
     runs-on: ubuntu-24.04

@@ -27,7 +27,10 @@ test('property tests have a fixed seed', () => {
 /** Runs CI with programs that do nothing. They fail if an argument is `failing`. */
 async function runCi(failing: string, ...args: string[]) {
   const dir = temporaryDir();
-  const text = `#!/bin/sh\necho '1 passed, 0 failed'\nfor word; do [ "$word" != ${failing} ] || exit 1; done`;
+  const text = `#!/bin/sh
+    echo "variables: $OTTLA_REPORT_SLOW_FILES,$OTTLA_ALL_VARIANTS"
+    echo '1 passed, 0 failed'
+    for word; do [ "$word" != ${failing} ] || exit 1; done`;
   for (const name of ['npm', 'bash', 'git', 'sh', 'nice']) {
     writeFileSync(join(dir.path, name), text, { mode: 0o755 });
   }
@@ -57,6 +60,34 @@ test('CI with --all passes one seed to its steps, and samples nothing with --ful
     expect(stdout).toMatch(new RegExp(`^== ${step}: .* --sample 7$`, 'm'));
   }
   expect((await runCi('nothing', '--all', '--full')).stdout).not.toContain('--sample');
+});
+
+test('CI has Jest report slow files, and run all variants only with --full', async () => {
+  const variablesOf = async (...args: string[]) =>
+    (await runCi('nothing', ...args)).stdout.match(/(?<=^variables: )1.*/gm);
+  expect(await variablesOf()).toEqual(['1,', '1,', '1,']);
+  expect(await variablesOf('--all')).toEqual(['1,', '1,', '1,']);
+  expect(await variablesOf('--all', '--full')).toEqual(['1,1', '1,1', '1,1']);
+});
+
+test('each step of the complete run is in exactly one nightly job', async () => {
+  const runFull = async (...args: string[]) =>
+    (await runCi('nothing', '--all', '--full', ...args)).stdout;
+  const setup = /^== (package|Debian's packages|downloads and builds for suites|tree|leftovers):/;
+  const stepsIn = (output: string) =>
+    (output.match(/^== .*: (?!exit \d).*/gm) ?? []).filter((line) => !setup.test(line));
+  const jobs: { job: number; minutes: number }[] = JSON.parse(await runFull('--list-jobs'));
+  const outputs = await Promise.all(jobs.map(({ job }) => runFull('--job', `${job}`)));
+  const expected = stepsIn(await runFull());
+  expect(expected).toContainEqual(expect.stringContaining('== release:'));
+  expect(outputs.flatMap(stepsIn).sort()).toEqual(expected.sort());
+  // GitHub ends every job after six hours.
+  expect(jobs.filter(({ minutes }) => !(minutes <= 360))).toEqual([]);
+});
+
+test('a nightly job that does not exist fails', async () => {
+  const { exitCode, stderr } = await runCi('nothing', '--all', '--full', '--job', '0');
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('--job must be a number')]);
 });
 
 test('CI with --all fails if the fuzzer does', async () => {
