@@ -2,8 +2,8 @@
 
 import { stopKafkaTools } from './apache-kafka';
 import { startOttla, takeCrashes, temporaryDir } from './ottla';
-import { sample } from './sample';
-import type { AnySuite, Counts, SharedBrokerSuite, SuiteOptions } from './suite';
+import { sampleVariants } from './sample';
+import type { AnySuite, Counts, Selectable, SharedBrokerSuite, SuiteOptions } from './suite';
 import { withTimeout } from './timeout';
 
 export interface Command {
@@ -51,18 +51,11 @@ function withSampledTests(
   seed: string | undefined,
   say: Say,
 ): AnySuite[] {
-  const variants = parts
-    .flatMap((part) => ('cases' in part ? [...part.cases] : []))
-    .filter(({ isLong, matrix }) => isLong && matrix !== undefined);
-  const omitted = new Set(variants);
-  for (const name of new Set(variants.map(({ matrix }) => matrix))) {
-    const candidates = variants.filter(({ matrix }) => matrix === name);
-    for (const kept of sample(`variants of ${name}`, candidates, 1, seed, say))
-      omitted.delete(kept);
-  }
+  const all = parts.flatMap((part): readonly Selectable[] => ('cases' in part ? part.cases : []));
+  const kept = new Set(sampleVariants(all, seed, say));
   return parts.flatMap((part) => {
     if (!('cases' in part)) return [part];
-    const cases = part.cases.filter((one) => !omitted.has(one));
+    const cases = part.cases.filter((one) => kept.has(one));
     return cases.length === 0 ? [] : [{ ...part, cases } as AnySuite];
   });
 }

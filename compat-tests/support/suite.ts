@@ -12,7 +12,8 @@ interface Suite<Arguments extends readonly unknown[]> {
   end?(): Promise<void>;
 }
 
-interface Case<Arguments extends readonly unknown[]> {
+/** What decides in which runs a test is. */
+export interface Selectable {
   /** What must be true. */
   readonly name: string;
   /**
@@ -21,6 +22,9 @@ interface Case<Arguments extends readonly unknown[]> {
   readonly isLong?: boolean;
   /** Variants of one test name the same matrix. `--sample` runs only one of the long variants. */
   readonly matrix?: string;
+}
+
+interface Case<Arguments extends readonly unknown[]> extends Selectable {
   /** Rejects if the test fails. */
   run(...given: Arguments): Promise<void>;
 }
@@ -42,7 +46,7 @@ export interface OwnBrokersSuite extends Suite<[options: SuiteOptions]> {
 export interface ClientTestsSuite {
   readonly name: string;
   /** Its tests, if it knows them before they run. */
-  readonly tests?: readonly Pick<Case<[]>, 'name' | 'isLong'>[];
+  readonly tests?: readonly Selectable[];
   /** Why it cannot run on this machine; undefined if it can. */
   missing(options: SuiteOptions): Promise<string | undefined>;
   runTests(options: SuiteOptions): Promise<SuiteResult>;
@@ -93,6 +97,10 @@ export type SharedBrokerCase = Case<[ottla: OttlaProcess]>;
 
 /** Marks a case as long. */
 export const long = <T extends object>(one: T): T => ({ ...one, isLong: true });
+
+/** Marks cases as the long variants of a matrix, so that a sample has one of them. */
+export const variants = <T extends object>(matrix: string, cases: readonly T[]): T[] =>
+  cases.map((one) => ({ ...long(one), matrix }));
 
 let made = 0;
 /** Returns a name for a topic or group that no other test uses. */

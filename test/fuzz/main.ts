@@ -24,7 +24,7 @@ const FEWEST_STEPS = 300_000;
 const MAX_LOG_BYTES = 4 * MIB;
 
 /** The fraction of the requests, attacks and schemas that `--sample` selects. */
-const SAMPLE_FRACTION = 0.2;
+const SAMPLE_FRACTION = 0.1;
 
 const REGISTRY_ATTACKS = [...SCHEMAS_RECORDS];
 

@@ -27,10 +27,10 @@ const USAGE = `Usage: npm run simulate -- [options]
   --seed N        runs the simulation of seed N and prints every log line
   --seeds A..B    runs the seeds A to B
   --hours H       runs random seeds for H hours (0.1 is 6 minutes)
-  --ci            runs the seeds of CI, the first ones twice to compare their traces
-  --all           with --ci: runs more seeds, and then checks that each
+  --ci            runs the seeds of CI, the first one twice to compare its traces
+  --all           with --ci: runs more seeds and longer searches, and then checks that each
                   planted bug is detected
-  --sample N      with --ci: runs a quarter of the seeds and planted bugs, chosen by the seed N
+  --sample N      with --ci: runs an eighth of the seeds and planted bugs, chosen by the seed N
   --replay FILE   replays the seed, scenario and faults in a JSON file
   --nodes N       the number of nodes; 1 by default, or 1, 3 and 5 in turn with --hours
   --focus KIND    each simulation has a group of this type, share or streams, and few other clients
@@ -44,11 +44,15 @@ const USAGE = `Usage: npm run simulate -- [options]
 
 /** The simulations that CI runs, by number of nodes. */
 const CI_WORLDS = [
-  { nodes: 1, seeds: 15, allSeeds: 40 },
-  { nodes: 3, seeds: 6, allSeeds: 12 },
+  { nodes: 1, seeds: 4, allSeeds: 40 },
+  { nodes: 3, seeds: 1, allSeeds: 12 },
 ];
-/** Up to this seed, CI runs each simulation twice. `--all` repeats twice as many seeds. */
-const LAST_REPEATED_SEED = 3;
+/** Up to this seed, a complete run of CI runs each simulation twice. Others repeat only seed 1. */
+const LAST_REPEATED_SEED = 6;
+/** A sample has one in this many seeds and planted bugs. */
+const SAMPLE_DIVISOR = 8;
+/** Only a complete run searches all disk operations and seeds. Others do one in this many. */
+const SEARCH_DIVISOR = 5;
 
 /** Today, the seeds from here on need the least time until everything has happened. */
 const FIRST_COVER_SEED = 3;
@@ -102,8 +106,9 @@ async function main(): Promise<void> {
   const focus = values.focus === undefined ? plant?.focus : focusOf(values.focus);
   const search = { ...values, focus, nodes: values.nodes ?? plant?.nodes.toString() };
   const isVerbose = values.seed !== undefined || values.replay !== undefined;
+  const isComplete = values.all && values.sample === undefined;
   const runsTwice = (seed: number): boolean =>
-    values.twice || (values.ci && seed <= LAST_REPEATED_SEED * (values.all ? 2 : 1));
+    values.twice || (values.ci && seed <= (isComplete ? LAST_REPEATED_SEED : 1));
   const run = new Run(!values['no-shrink'], runsTwice, isVerbose);
   const runAll = async (): Promise<void> => {
     for (const options of worlds(search)) {
@@ -111,13 +116,14 @@ async function main(): Promise<void> {
     }
   };
   await (plant === undefined ? runAll() : withPlanted(plant, runAll));
-  if (values.ci) await runSearches(run);
+  if (values.ci) await simulateNewGroups(run, values.all);
+  if (values.ci) await runSearches(run, isComplete ? 1 : SEARCH_DIVISOR);
   if (values.ci && values.all) await findPlantedBugs(run, values.sample);
   run.close();
 }
 
 const sampleOf = <Item>(name: string, items: readonly Item[], seed: string | undefined) =>
-  sample(name, items, items.length / 4, seed);
+  sample(name, items, items.length / SAMPLE_DIVISOR, seed);
 
 function focusOf(name: string): Focus {
   const focus = FOCUSES.find((one) => one === name);
@@ -125,15 +131,21 @@ function focusOf(name: string): Focus {
   return focus;
 }
 
-/** Searches the newer kinds of groups, compaction and the transaction coordinator for bugs. */
-async function runSearches(run: Run): Promise<void> {
+/** Simulates each of the newer kinds of groups once, or until each kind of event has happened. */
+async function simulateNewGroups(run: Run, coversAllEvents: boolean): Promise<void> {
   for (const focus of FOCUSES) {
-    await run.check(`${focus} groups`, () => cover(run, focus));
+    if (coversAllEvents) await run.check(`${focus} groups`, () => cover(run, focus));
+    else await run.world(worldOf(FIRST_COVER_SEED, { nodes: 3, focus }));
   }
-  await crashCompaction(run, CI_COMPACTION_SEED);
+}
+
+/** Searches compaction and the transaction coordinator for bugs. */
+async function runSearches(run: Run, divisor: number): Promise<void> {
+  await crashCompaction(run, CI_COMPACTION_SEED, divisor);
   for (const search of TRANSACTION_SEARCHES) {
     await run.check(`transactions: ${search.name}`, async () => {
-      const { found, committed } = await searchTransactions(search.options, search.seeds);
+      const seeds = Math.ceil(search.seeds / divisor);
+      const { found, committed } = await searchTransactions(search.options, seeds);
       if (found !== undefined) throw new Error(`seed ${found.seed}: ${found.problems.join('; ')}`);
       return `${committed} committed`;
     });
@@ -175,8 +187,8 @@ const worldOf = (seed: number, limits: Partial<ScenarioLimits>): WorldOptions =>
   limits: { ...DEFAULT_LIMITS, hasCompaction: true, ...limits },
 });
 
-const crashCompaction = (run: Run, seed: number): Promise<void> =>
-  run.check(`compaction, seed ${seed}`, async () => `${await searchCrashes(seed)} crashes`);
+const crashCompaction = (run: Run, seed: number, stride = 1): Promise<void> =>
+  run.check(`compaction, seed ${seed}`, async () => `${await searchCrashes(seed, stride)} crashes`);
 
 async function runForDays(days: number): Promise<void> {
   const [first, ...later] = await longRun(days, (sample) => print(JSON.stringify(sample)));

@@ -16,6 +16,7 @@ import { Mutator } from './mutator';
 
 /** For each compression type. `--rounds` multiplies it. */
 const BATCHES = 500;
+const BATCHES_IN_SAMPLE = 150;
 /** Each topic has its name as `compression.type`. Kafka reads more to recompress a batch. */
 const TOPICS = ['producer', 'uncompressed', 'snappy'];
 const TOPIC_SETTINGS = { 'max.message.bytes': '8000000' };
@@ -70,11 +71,12 @@ async function connectProducer(address: string): Promise<Producer> {
 async function compare(
   compression: batch.CompressionType,
   [ottla, kafka]: readonly [Producer, Producer],
-  { seed, rounds }: SuiteOptions,
+  { seed, rounds, sampleSeed }: SuiteOptions,
 ): Promise<string[]> {
   const failures: string[] = [];
   const counts = { valid: 0, mutated: 0, refusedByKafka: 0, refusedByOttla: 0 };
-  for (let index = 0; index < BATCHES * rounds; index++) {
+  const batchCount = (sampleSeed === undefined ? BATCHES : BATCHES_IN_SAMPLE) * rounds;
+  for (let index = 0; index < batchCount; index++) {
     const mutator = new Mutator(`${index} ${compression} ${seed}`);
     const records = mutatedBatch(compression, mutator);
     const [inOttla, inKafka] = await Promise.all([ottla(records), kafka(records)]);

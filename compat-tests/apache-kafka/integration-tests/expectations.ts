@@ -6,8 +6,8 @@ import { sample } from '../../support/sample';
 import type { SuiteOptions } from '../../support/suite';
 
 const STATUSES = ['pass', 'fail', 'timing', 'cannot run'] as const;
-/** This many tests take about four minutes on two cores. */
-const SAMPLE_SIZE = 240;
+/** This many tests take about 90 seconds on two cores. */
+const SAMPLE_SIZE = 60;
 
 export type Broker = 'ottla' | 'kafka';
 

@@ -61,7 +61,7 @@ const transactions = CLIENTS.map(
         `${client.name} with transaction.version ${version}: ` +
         'every input is processed exactly once while workers and brokers are killed',
       matrix: 'transaction.version',
-      isLong: client.name === 'java',
+      isLong: client.name !== 'kafkajs',
       run: () => runTransactions(client, version),
     })),
   }),

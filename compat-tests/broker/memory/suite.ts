@@ -43,6 +43,8 @@ export const suite: OwnBrokersSuite = {
     name:
       `a broker in ${load.containerMib} MiB survives batches of ${load.batchMb} MB, ` +
       `${load.randomPercent} % random, with compression.type=${load.target}`,
+    isLong: true,
+    matrix: 'loads',
     run: () => fillBroker(load),
   })),
 };

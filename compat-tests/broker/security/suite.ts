@@ -27,6 +27,8 @@ export const suites: readonly OwnBrokersSuite[] = [
       (await isInstalled('openssl')) ? missingKafka() : 'openssl is not installed',
     cases: CLUSTERS.map((each) => ({
       name: `${each.controller} controls over ${each.controllerProtocol}, and brokers use ${each.brokerMechanism}`,
+      isLong: true,
+      matrix: 'mixed clusters',
       run: () => inDir((dir) => useMixedCluster(dir, each)),
     })),
   },

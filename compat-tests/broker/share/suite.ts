@@ -17,7 +17,7 @@ import { freePort } from '../../support/free-port';
 import { LocalCluster } from '../../support/local-cluster';
 import { startOttla, temporaryDir } from '../../support/ottla';
 import { Server } from '../../support/process';
-import type { OwnBrokersSuite } from '../../support/suite';
+import { type OwnBrokersSuite, variants } from '../../support/suite';
 import { useTools } from './tools';
 
 const TIMEOUT_MS = 900_000;
@@ -76,7 +76,7 @@ export const suites: readonly OwnBrokersSuite[] = [
   {
     ...common,
     name: 'share-more',
-    cases: [
+    cases: variants('brokers', [
       {
         name: 'the scenarios pass on a strict node',
         run: () => withBrokers(oneOttla('ottla.strict=true'), runAll),
@@ -85,7 +85,7 @@ export const suites: readonly OwnBrokersSuite[] = [
         name: 'the scenarios pass on three nodes',
         run: () => withBrokers(threeNodes, (brokers) => runStages(brokers, 'steady')),
       },
-    ],
+    ]),
   },
   {
     ...common,

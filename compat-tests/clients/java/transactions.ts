@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { runInLongLivedJvm } from '../../support/apache-kafka';
 import { freePort } from '../../support/free-port';
 import { startOttla, startOttlaCluster, temporaryDir } from '../../support/ottla';
-import { type SharedBrokerCase, unique } from '../../support/suite';
+import { long, type SharedBrokerCase, unique } from '../../support/suite';
 import { until } from '../../support/until';
 import { withKafka } from './log-dirs';
 import { dumpDir, dumpLogs, tool, topics } from './tools';
@@ -165,7 +165,7 @@ async function takeTooLong(clients: Clients, server: string, level: Level): Prom
   deepStrictEqual(await reader.read(1), ['in time']);
 }
 
-const atEachLevel: readonly SharedBrokerCase[] = ([2, 1] as const).flatMap((level) => [
+const casesAt = (level: 1 | 2): SharedBrokerCase[] => [
   {
     name: `transaction.version ${level}: what is committed is read, what is aborted or open is not`,
     run: () => withNode(level, commitAndAbort),
@@ -185,7 +185,7 @@ const atEachLevel: readonly SharedBrokerCase[] = ([2, 1] as const).flatMap((leve
         : 'transaction.version 2: a transaction that times out is aborted, and its producer can continue',
     run: () => withNode(level, (clients, server) => takeTooLong(clients, server, level)),
   },
-]);
+];
 
 /**
  * A hanging transaction: its records are in the partition, but the coordinator does not know it.
@@ -370,7 +370,8 @@ async function onThreeNodes(): Promise<void> {
 }
 
 export const transactionCases: readonly SharedBrokerCase[] = [
-  ...atEachLevel,
+  ...casesAt(2),
+  ...casesAt(1).map(long),
   {
     name: 'transaction.version is lowered and raised within open transactions',
     run: () => withNode(2, changeLevels),

@@ -9,7 +9,8 @@ import { join, parse, resolve } from 'node:path';
 import { KAFKA_VERSION } from '../../support/apache-kafka';
 import { neededSettings } from '../../support/docs';
 import { type Finished, isInstalled, run, runOrThrow } from '../../support/process';
-import type { Counts } from '../../support/suite';
+import { sample } from '../../support/sample';
+import type { Counts, SuiteOptions } from '../../support/suite';
 
 const PACKAGE = '@confluentinc/kafka-javascript';
 /** This version contains librdkafka 2.15.1. */
@@ -82,6 +83,15 @@ export function subtestsOf(file: string, pattern: RegExp): string[] {
   const matching = names.filter((name) => pattern.test(name));
   if (matching.length === 0) throw new Error(`no function in ${file} matches ${pattern}`);
   return matching;
+}
+
+/** The numbers that match `--only`. A sample has a third of them. */
+export function selectNumbers(
+  numbers: readonly string[],
+  { only = '', sampleSeed }: SuiteOptions,
+): readonly string[] {
+  const matching = numbers.filter((number) => new RegExp(only).test(number));
+  return sample("librdkafka's tests", matching, matching.length / 3, sampleSeed);
 }
 
 export interface TestResult {

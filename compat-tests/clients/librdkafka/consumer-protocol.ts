@@ -10,6 +10,7 @@ import {
   printResults,
   runTests,
   SETTINGS_FILE,
+  selectNumbers,
   type TestResult,
 } from './build';
 
@@ -39,13 +40,13 @@ const NAME = 'groups-librdkafka';
 export const suite: ClientTestsSuite = {
   name: NAME,
   missing: missingTests,
-  runTests: async ({ only = '', sampleSeed }) => {
-    const wanted = TESTS.filter((test) => new RegExp(only).test(test));
+  runTests: async (options) => {
+    const wanted = selectNumbers(TESTS, options);
     const others = wanted.filter((test) => test !== ADMIN);
     const groups = await Promise.all([
       runOnNewCluster(others, { OMITTED_SUBTESTS: SUBSCRIPTION_CHANGES.subtest }),
       runOnNewCluster(wanted.filter((test) => test === ADMIN)),
-      wanted.includes(SUBSCRIPTION_CHANGES.test) ? runSubscriptionChanges(sampleSeed) : [],
+      wanted.includes(SUBSCRIPTION_CHANGES.test) ? runSubscriptionChanges(options.sampleSeed) : [],
     ]);
     const results = groups
       .flat()

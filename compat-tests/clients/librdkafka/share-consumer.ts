@@ -11,6 +11,7 @@ import {
   missingTests,
   printResults,
   runTests,
+  selectNumbers,
   subtestsOf,
   type TestResult,
 } from './build';
@@ -38,9 +39,9 @@ function suiteOf(name: string, withBroker: WithBroker, withCluster = withBroker)
   return {
     name,
     missing: missingTests,
-    runTests: async ({ only = '', sampleSeed }) => {
-      const env = { OMITTED_SUBTESTS: omittedSubtests(sampleSeed).join(',') };
-      const wanted = TESTS.filter((test) => new RegExp(only).test(test));
+    runTests: async (options) => {
+      const env = { OMITTED_SUBTESTS: omittedSubtests(options.sampleSeed).join(',') };
+      const wanted = selectNumbers(TESTS, options);
       const onCluster = wanted.filter((test) => test === WITH_TWO_LEADERS);
       const others = wanted.filter((test) => test !== WITH_TWO_LEADERS);
       const groups = await Promise.all([

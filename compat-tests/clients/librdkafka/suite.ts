@@ -12,6 +12,7 @@ import {
   printResults,
   runTests,
   SETTINGS_FILE,
+  selectNumbers,
   type TestResult,
 } from './build';
 
@@ -30,15 +31,16 @@ const WITHOUT_LOAD = '0001';
 const AS_KAFKA_3 = ['0052', '0092'];
 const WITH_A_USER = ['0081', '0135', '0142'];
 const WITH_A_CERTIFICATE = ['0097'];
-/** The number of results of a complete run, which the documentation shows. */
-export const TEST_COUNT = [
+const TESTS = [
   ON_ONE_NODE,
   ON_THREE_NODES,
   WITH_INITIAL_DELAY,
   AS_KAFKA_3,
   WITH_A_USER,
   WITH_A_CERTIFICATE,
-].flat().length;
+].flat();
+/** The number of results of a complete run, which the documentation shows. */
+export const TEST_COUNT = TESTS.length;
 /** Each of these sleeps for minutes. */
 const LONG = ['0077', '0081', '0098', '0142'];
 const USER = {
@@ -55,11 +57,16 @@ const VERSION = '2.15.1';
 export const suite: ClientTestsSuite = {
   name: 'librdkafka',
   missing: missingTests,
-  runTests: async ({ only = '', includesLong, writesDocs }) => {
+  runTests: async (options) => {
+    const { includesLong, writesDocs } = options;
     if (!includesLong)
       process.stdout.write(`librdkafka: ${LONG.join(', ')} do not run with --short\n`);
-    const isWanted = (test: string): boolean =>
-      new RegExp(only).test(test) && (includesLong || !LONG.includes(test));
+    const short = [...new Set(TESTS)].filter((test) => !LONG.includes(test));
+    // The long tests have their own sample, so that no seed selects all of them.
+    const wanted = [short, includesLong ? LONG : []].flatMap((tests) =>
+      selectNumbers(tests, options),
+    );
+    const isWanted = (test: string): boolean => wanted.includes(test);
     // The tests mostly wait, so several clusters run at the same time.
     const groups = await Promise.all([
       runOnOneNode(ON_ONE_NODE.filter(isWanted)),

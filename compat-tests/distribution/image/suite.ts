@@ -1,5 +1,5 @@
 /** Builds the Dockerfile and tests the image with a real engine. See README.md. */
-import type { OwnBrokersSuite } from '../../support/suite';
+import { type OwnBrokersSuite, variants } from '../../support/suite';
 import { cases as addresses } from './addresses';
 import { cases as basics } from './basics';
 import { cases as clusters } from './clusters';
@@ -16,6 +16,12 @@ import { cases as usedVolumes } from './used-volumes';
 import { cases as vendors } from './vendors';
 import { cases as volumes } from './volumes';
 
+/** The first case is short, and a sample has one of the others. */
+const firstAndVariants = (matrix: string, cases: readonly ImageCase[]): ImageCase[] => [
+  ...cases.slice(0, 1),
+  ...variants(matrix, cases.slice(1)),
+];
+
 const CASES: readonly ImageCase[] = [
   // One line for each file.
   ...addresses,
@@ -25,9 +31,9 @@ const CASES: readonly ImageCase[] = [
   ...guides,
   ...redpanda,
   ...registry,
-  ...clusters,
-  ...usedVolumes,
-  ...vendors,
+  ...firstAndVariants('clusters', clusters),
+  ...firstAndVariants('used volumes', usedVolumes),
+  ...firstAndVariants('vendors', vendors),
   ...volumes,
   ...testcontainers,
 ];

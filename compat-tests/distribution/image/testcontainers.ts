@@ -39,6 +39,7 @@ export const cases: readonly ImageCase[] = [
   {
     name: 'Testcontainers for Java: all three containers, withListener, PLAIN, SCRAM and ACLs',
     isLong: true,
+    matrix: 'Testcontainers',
     missing: async () =>
       (await missingKafka()) ??
       missingJars(cacheOf('java'), [['org.testcontainers', 'testcontainers-kafka', VERSIONS.java]]),
@@ -51,6 +52,7 @@ export const cases: readonly ImageCase[] = [
   {
     name: 'Testcontainers for Python: ZooKeeper and with_kraft, also with SASL and the control port',
     isLong: true,
+    matrix: 'Testcontainers',
     missing: async () => (await missingConfluentKafka()) ?? missingPythonModule(),
     async run(docker) {
       const args = [join(PROGRAMS, 'python.py'), docker.image];
@@ -60,6 +62,7 @@ export const cases: readonly ImageCase[] = [
   {
     name: 'Testcontainers for Go: default and WithClusterID',
     isLong: true,
+    matrix: 'Testcontainers',
     missing: missingGoProgram,
     run: (docker) => runProgram(docker, join(goDir(), 'program'), [docker.image]),
   },
@@ -70,6 +73,7 @@ export const cases: readonly ImageCase[] = [
   ].map(({ who, path, shell }) => ({
     name: `the start script of Testcontainers for ${who} runs only when Docker has copied all of it`,
     isLong: who !== 'Node.js and Java',
+    matrix: 'start scripts',
     async run(docker: Docker) {
       const container = await docker.start([], loop(path, shell));
       const cwd = docker.dir({ [path]: `#!/bin/bash\n${'#'.repeat(2_100_000)}\nexit 7\n` });

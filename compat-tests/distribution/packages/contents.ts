@@ -177,6 +177,7 @@ export const parts = [
     },
     {
       name: "ottla's files also work with the Node.js that runs this suite",
+      isLong: true,
       async run() {
         await built('archive');
         await useEverything(process.execPath, FILES);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { QUICK_JVM } from '../../support/apache-kafka';
 import { findCodeBlocks } from '../../support/code-blocks';
 import { runOrThrow } from '../../support/process';
-import { long } from '../../support/suite';
+import { long, variants } from '../../support/suite';
 import {
   addGuideTests,
   built,
@@ -22,6 +22,7 @@ import {
 } from './support';
 
 const EXAMPLE = 'examples/junit';
+const JUNIT_SETUPS = 'setups of JUnit';
 /** In Maven's local repository, the real version would hide the one of Maven Central. */
 const TEST_VERSION = `${VERSION}-compat`;
 const WITH_JAR = `-Dottla.version=${TEST_VERSION}`;
@@ -42,13 +43,20 @@ async function installJar(project: Project): Promise<void> {
   await project.runOrThrow('mvn', [...BATCH, 'install:install-file', ...files], { env: QUICK });
 }
 
-const ownTests = (name: string, ...options: string[]): Case => ({
+const TEST_CLASSES = fs
+  .readdirSync(join(ROOT, 'packages/java/src/test/java/dev/ottla'))
+  .flatMap((file) => /^\w+Test(?=\.java$)/.exec(file) ?? []);
+/** The others start many processes, to test how the package finds, unpacks and runs ottla. */
+const HELPER_CLASSES = ['ScenariosTest', 'MessageTest', 'PredicateTest'];
+const OTHER_CLASSES = TEST_CLASSES.filter((name) => !HELPER_CLASSES.includes(name));
+
+const ownTests = (name: string, classes: readonly string[]): Case => ({
   name,
   run: () =>
     inProject(undefined, async (project) => {
       await built('jar');
       const cwd = join(ROOT, 'packages/java');
-      const args = [...BATCH, ...options, 'test'];
+      const args = [...BATCH, `-Dtest=${classes.join(',')}`, 'test'];
       const { stdout } = await project.runOrThrow('mvn', args, { cwd, env: WITH_NODE });
       match(stdout, passed('([2-9]|[1-9]\\d+)'));
     }),
@@ -87,7 +95,6 @@ const withDownload: Case = {
 
 const withOnlyMaven: Case = {
   name: 'the example passes with JUnit 5.8, and offline with Node.js from a Maven repository',
-  isLong: true,
   run: () =>
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
@@ -106,7 +113,6 @@ const withOnlyMaven: Case = {
 
 const withDuplicates: Case = {
   name: 'under ottla exec, Maven duplicates records and shows how many',
-  isLong: true,
   run: () =>
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
@@ -130,7 +136,6 @@ const withDuplicates: Case = {
 
 const withGradle: Case = {
   name: 'the example for JUnit also passes with Gradle',
-  isLong: true,
   run: () =>
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
@@ -147,11 +152,13 @@ const withGradle: Case = {
 export const parts = [
   part(
     needs('mvn'),
-    ownTests('the Java package passes its own tests and the shared scenarios'),
-    long(ownTests('Java checks a guarantee', '-Dtest=DeliveryCheck,SinkCheck')),
+    ownTests('the helpers for Java pass their tests and the scenarios', HELPER_CLASSES),
+    long(ownTests('the Java package passes its other tests', OTHER_CLASSES)),
+    ...variants('guarantees', [
+      ownTests('Java checks a guarantee', ['DeliveryCheck', 'SinkCheck']),
+    ]),
     withDownload,
-    withOnlyMaven,
-    withDuplicates,
+    ...variants(JUNIT_SETUPS, [withOnlyMaven, withDuplicates]),
   ),
-  part(missingGradle, withGradle),
+  part(missingGradle, ...variants(JUNIT_SETUPS, [withGradle])),
 ];

@@ -5,7 +5,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { cacheDir, installOnce } from '../../support/cache';
 import { findCodeBlocks } from '../../support/code-blocks';
 import { runOrThrow } from '../../support/process';
-import { long } from '../../support/suite';
+import { variants } from '../../support/suite';
 import { WORKERS } from '../../testing/embed/workers';
 import {
   addGuideTests,
@@ -151,12 +151,14 @@ export const parts = [
     guidesWithService,
     guideWithAsyncService,
     guidesWithSecurity,
-    ...PYTEST_VERSIONS.map((version) => long(documentedPyproject(version))),
+    ...variants('versions of pytest', PYTEST_VERSIONS.map(documentedPyproject)),
     ownTests('the helpers for Python pass their tests and the scenarios', 'helpers', 'scenarios'),
     ownTests('a broker of Python starts, fails and ends as it should', 'process'),
-    long(ownTests('the plugin for pytest works in projects, with xdist and under exec', 'plugin')),
-    long(ownTests('Python has the common options, also with xdist and under exec', 'options')),
-    long(ownTests('Python checks a guarantee', 'delivery', 'sink')),
+    ...variants('tests of the plugin', [
+      ownTests('the plugin for pytest works in projects, with xdist and under exec', 'plugin'),
+      ownTests('Python has the common options, also with xdist and under exec', 'options'),
+    ]),
+    ...variants('guarantees', [ownTests('Python checks a guarantee', 'delivery', 'sink')]),
     {
       name: 'the Python package passes mypy --strict',
       isLong: true,

@@ -3,7 +3,7 @@ import { equal, match } from 'node:assert';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { freePort } from '../../support/free-port';
-import { long } from '../../support/suite';
+import { variants } from '../../support/suite';
 import { BATCH, passed, WITH_NODE } from './java';
 import {
   built,
@@ -19,6 +19,7 @@ import {
 } from './support';
 
 export const EXAMPLE = 'examples/spring-boot';
+export const OTHER_SETUPS = 'other setups of Spring Boot and Quarkus';
 const CHECKS = 'src/test/java/checks';
 const MOVED_TEST = 'src/test/java/com/example/billing/MovedTest.java';
 const RECIPES = 'src/test/java/com/example/billing/fromtestcontainers';
@@ -86,9 +87,18 @@ async function writeFreePorts(dir: string): Promise<void> {
   fs.writeFileSync(join(dir, CHECKS, 'FreePorts.java'), source);
 }
 
+const example: Case = {
+  name: 'the example for Spring Boot passes',
+  run: () =>
+    inProject(EXAMPLE, async ({ dir, runOrThrow }) => {
+      await useBuiltJar(dir);
+      const { stdout } = await runOrThrow('mvn', [...BATCH, '-Dtest=BillingTest', 'test'], { env });
+      match(stdout, passed('3'));
+    }),
+};
+
 const withMaven = (name: string, tests: number, change?: (project: Project) => void): Case => ({
   name: `@EmbeddedOttla works ${name}`,
-  matrix: 'Spring Boot',
   run: () =>
     inProject(EXAMPLE, async (project) => {
       const { dir } = project;
@@ -106,8 +116,6 @@ const withMaven = (name: string, tests: number, change?: (project: Project) => v
 
 const underExec: Case = {
   name: '@EmbeddedOttla follows ottla exec, and the service logs in over TLS',
-  matrix: 'Spring Boot',
-  isLong: true,
   run: () =>
     inProject(EXAMPLE, async ({ dir, runOrThrow }) => {
       const check = 'UnderExecCheck.java';
@@ -122,8 +130,6 @@ const underExec: Case = {
 
 const underExecWithFile: Case = {
   name: '@EmbeddedOttla refuses to lose its brokerProperties to the file of ottla exec',
-  matrix: 'Spring Boot',
-  isLong: true,
   run: () =>
     inProject(EXAMPLE, async ({ dir, runOrThrow }) => {
       const check = 'FileOfExecCheck.java';
@@ -139,8 +145,6 @@ const underExecWithFile: Case = {
 
 const withRetryTopics: Case = {
   name: '@EmbeddedOttla waits for the groups of @RetryableTopic',
-  matrix: 'Spring Boot',
-  isLong: true,
   run: () =>
     inProject(EXAMPLE, async ({ dir, runOrThrow }) => {
       const check = 'RetryCheck.java';
@@ -153,8 +157,6 @@ const withRetryTopics: Case = {
 
 const withGradle: Case = {
   name: '@EmbeddedOttla works with Gradle',
-  matrix: 'Spring Boot',
-  isLong: true,
   run: () =>
     inProject(EXAMPLE, async ({ dir, runOrThrow }) => {
       const jar = JSON.stringify(await built('jar'));
@@ -168,17 +170,16 @@ const withGradle: Case = {
 export const parts = [
   part(
     needs('mvn'),
-    withMaven('with Spring Boot 4', 28),
-    ...[
+    example,
+    ...variants('versions of Spring Boot', [
+      withMaven('with Spring Boot 4', 28),
       withMaven('with Spring Boot 3.5', 28, (project) => useOlderBoot(project, '3.5.16')),
       withMaven('with Spring Boot 3.1', 28, (project) => useOlderBoot(project, '3.1.12')),
       withMaven('with Spring Boot 2.7 and JUnit 4', 28, withJUnit4),
       withMaven("without Kafka's server and Scala", 27, withoutServer),
       withMaven('without spring-kafka-test', 18, withoutKafkaTest),
-    ].map(long),
-    underExec,
-    underExecWithFile,
-    withRetryTopics,
+    ]),
+    ...variants(OTHER_SETUPS, [underExec, underExecWithFile, withRetryTopics]),
   ),
-  part(missingGradle, withGradle),
+  part(missingGradle, ...variants(OTHER_SETUPS, [withGradle])),
 ];

@@ -2,7 +2,7 @@
 import { deepEqual, doesNotMatch, equal, match, ok, rejects } from 'node:assert';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import type { OwnBrokersSuite } from '../../support/suite';
+import type { OwnBrokersSuite, Selectable } from '../../support/suite';
 import { type Case, needs } from '../packages/support';
 import { followWithGo, followWithMaven, followWithNpm, followWithPip, useAction } from './guides';
 import { MAVEN_PATH, REPOSITORY, VERSION } from './hosted-apis';
@@ -37,16 +37,23 @@ async function publishEverywhere(): Promise<Rehearsal> {
   return release;
 }
 
-type Checks = Record<string, (release: Rehearsal) => Promise<unknown>>;
+interface Check extends Selectable {
+  run(release: Rehearsal): Promise<unknown>;
+}
 
 /** The first case that runs makes the release. */
-function createCases(prefix: string, publish: () => Promise<Rehearsal>, checks: Checks): Case[] {
+function createCases(
+  prefix: string,
+  publish: () => Promise<Rehearsal>,
+  checks: readonly Check[],
+): Case[] {
   let published: Promise<Rehearsal> | undefined;
-  return Object.entries(checks).map(([name, check]) => ({
-    name: `${prefix}: ${name}`,
+  return checks.map((check) => ({
+    ...check,
+    name: `${prefix}: ${check.name}`,
     async run() {
       published ??= publish();
-      await check(await published);
+      await check.run(await published);
     },
   }));
 }
@@ -104,15 +111,35 @@ const DOCUMENT_TESTS = `
   npx biome check package.json scripts/release
   npx jest --no-watchman --cacheDirectory ../jest-cache -i test/tidy test/release/documents`;
 
-const COMMON_CHECKS: Checks = {
-  'the tagged commit passes the tests of the documents': ({ checkout }) =>
-    shell(checkout, DOCUMENT_TESTS),
-  'the first tests of the README and the Node.js guide pass with each npm': async (release) => {
-    for (const version of NPM_VERSIONS) await followWithNpm(release, version);
+const MAVEN_GUIDES = 'the guides for Maven';
+
+/** Both releases have these, and a sample has each matrix in only one of them. */
+const COMMON_CHECKS: readonly Check[] = [
+  {
+    name: 'the tagged commit passes the tests of the documents',
+    isLong: true,
+    matrix: 'the documents',
+    run: ({ checkout }) => shell(checkout, DOCUMENT_TESTS),
   },
-  'the first test of the pytest guide passes': followWithPip,
-  'the first test of the JUnit guide passes': (release) => followWithMaven(release, 'junit'),
-};
+  ...NPM_VERSIONS.map((version) => ({
+    name: `the first tests of the README and the Node.js guide pass with npm ${version}`,
+    isLong: true,
+    matrix: 'the guides for npm',
+    run: (release: Rehearsal) => followWithNpm(release, version),
+  })),
+  {
+    name: 'the first test of the pytest guide passes',
+    isLong: true,
+    matrix: 'the guide for pip',
+    run: followWithPip,
+  },
+  {
+    name: 'the first test of the JUnit guide passes',
+    isLong: true,
+    matrix: MAVEN_GUIDES,
+    run: (release) => followWithMaven(release, 'junit'),
+  },
+];
 
 export const suite: OwnBrokersSuite = {
   name: 'release',
@@ -120,20 +147,24 @@ export const suite: OwnBrokersSuite = {
   missing: async () =>
     (await needs('git', 'gpg', 'python3', 'mvn', 'jar', 'go', 'curl')()) ?? installRegistries(),
   cases: [
-    ...createCases('GitHub alone', publishOnGitHub, {
-      'the release has each package and its checksum': checkAssets,
+    ...createCases('GitHub alone', publishOnGitHub, [
+      { name: 'the release has each package and its checksum', run: checkAssets },
       ...COMMON_CHECKS,
-      'the first test of the Go guide passes': followWithGo,
-      'the action starts a broker from the tag that its guide names': useAction,
-    }),
-    ...createCases('all registries', publishEverywhere, {
-      'the published pages say how to install, and link to the tag': checkPages,
+      { name: 'the first test of the Go guide passes', run: followWithGo },
+      { name: 'the action starts a broker from the tag that its guide names', run: useAction },
+    ]),
+    ...createCases('all registries', publishEverywhere, [
+      { name: 'the published pages say how to install, and link to the tag', run: checkPages },
       ...COMMON_CHECKS,
-      'the first test of the Spring Boot guide passes': (release) =>
-        followWithMaven(release, 'spring-boot'),
-      'a job that runs again skips what is published': repeatJobs,
-      'a wrong tag, account or package fails with advice': makeMistakes,
-    }),
+      {
+        name: 'the first test of the Spring Boot guide passes',
+        isLong: true,
+        matrix: MAVEN_GUIDES,
+        run: (release) => followWithMaven(release, 'spring-boot'),
+      },
+      { name: 'a job that runs again skips what is published', run: repeatJobs },
+      { name: 'a wrong tag, account or package fails with advice', run: makeMistakes },
+    ]),
   ],
   async end() {
     await Promise.all(started.map((release) => release.stop()));

@@ -21,7 +21,7 @@ export interface Mistake {
 }
 
 export const SNIPPETS: readonly Snippet[] = [
-  { client: 'Spring', library: 'Java', file: 'java/BillingListener.java', isShort: true },
+  { client: 'Spring', library: 'Java', file: 'java/BillingListener.java' },
   { client: 'kafka-go', library: 'Go', file: 'go/kafkago.go' },
   { client: 'franz-go', library: 'Go', file: 'go/franz.go' },
   { client: 'sarama', library: 'Go', file: 'go/sarama.go' },

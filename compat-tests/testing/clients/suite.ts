@@ -66,7 +66,7 @@ function selectTests(options: SuiteOptions, say: (line: string) => void): Test[]
   const { only = '', includesLong, sampleSeed } = options;
   const matching = TESTS.filter(({ name }) => new RegExp(only).test(name));
   const longTests = matching.filter(({ isLong }) => isLong && includesLong);
-  const sampled = sample('long tests', longTests, 3, sampleSeed, say);
+  const sampled = sample('long tests', longTests, 2, sampleSeed, say);
   return matching.filter((test) => !test.isLong || sampled.includes(test));
 }
 

@@ -8,7 +8,7 @@ import { findCodeBlocks, readCodeBlocks } from '../../support/code-blocks';
 import { confluentPython, missingConfluentKafka } from '../../support/confluent-kafka';
 import { missingPostgres, startPostgres } from '../../support/postgres';
 import { runOrThrow } from '../../support/process';
-import { long, type OwnBrokersSuite } from '../../support/suite';
+import { long, type OwnBrokersSuite, variants } from '../../support/suite';
 import { missingNode, nodeProgram } from './node-versions';
 import { inCopyOf, inProject, manifestIn, QUIET_ENV, ROOT } from './project';
 import { spreadOverWorkers, WORKERS } from './workers';
@@ -194,25 +194,29 @@ const GUIDE: readonly Case[] = [
         message: /wallet repeats messages: .*Tests: +1 failed, 1 passed/s,
       }),
   },
-  long({
-    name: 'the broken wallet of the guide also loses messages, as the README shows',
-    run: () =>
-      rejects(inGuide('lost-messages', 'wallet.js', 'at-least-once'), { message: readmeVerdict() }),
-  }),
-  long({
-    name: 'the repaired wallet of the guide passes its tests',
-    run: async () =>
-      match(await inGuide('lost-messages', 'wallet-repaired.js'), /Tests: +2 passed/),
-  }),
-  long({
-    name: 'with duplicates, only the repaired wallet of the guide passes its ordinary test',
-    async run() {
-      await rejects(inGuide('duplicate', 'wallet.js'), {
-        message: /Received: 2.*ottla: duplicated 1 record \(1 in deposits\)\.$/s,
-      });
-      match(await inGuide('duplicate', 'wallet-repaired.js'), /1 passed.*duplicated 1 record/s);
+  ...variants('wallets', [
+    {
+      name: 'the broken wallet of the guide also loses messages, as the README shows',
+      run: () =>
+        rejects(inGuide('lost-messages', 'wallet.js', 'at-least-once'), {
+          message: readmeVerdict(),
+        }),
     },
-  }),
+    {
+      name: 'the repaired wallet of the guide passes its tests',
+      run: async () =>
+        match(await inGuide('lost-messages', 'wallet-repaired.js'), /Tests: +2 passed/),
+    },
+    {
+      name: 'with duplicates, only the repaired wallet of the guide passes its ordinary test',
+      async run() {
+        await rejects(inGuide('duplicate', 'wallet.js'), {
+          message: /Received: 2.*ottla: duplicated 1 record \(1 in deposits\)\.$/s,
+        });
+        match(await inGuide('duplicate', 'wallet-repaired.js'), /1 passed.*duplicated 1 record/s);
+      },
+    },
+  ]),
 ];
 
 const PAGES_WITH_EXAMPLES = [
@@ -288,6 +292,8 @@ export const suites: readonly OwnBrokersSuite[] = [
     },
     {
       name: "the test of the recipe 'first-test' also passes after another test in its file",
+      isLong: true,
+      matrix: 'first-test',
       run: () =>
         inExamples(async (dir) => {
           const file = join(dir, 'first-test', 'billing.test.js');
@@ -310,6 +316,8 @@ export const suites: readonly OwnBrokersSuite[] = [
     },
     {
       name: `the recipe 'first-test' works on ${WORKERS} workers`,
+      isLong: true,
+      matrix: 'first-test',
       run: () =>
         inExamples(async (dir) => {
           spreadOverWorkers(join(dir, 'first-test', 'billing.test.js'));
@@ -327,23 +335,29 @@ export const suites: readonly OwnBrokersSuite[] = [
         }),
     },
     recipe('mocha', /1 passing/, '--timeout=60000'),
-    long(recipe('mocha-shared', /1 passing/, '--timeout=60000')),
-    long(recipe('playwright', /1 passed/)),
-    long(recipe('playwright-shared', /1 passed/)),
-    long(recipe('bun', /1 pass\n/)),
-    long(recipe('deno', /1 passed/)),
+    ...variants('test runners', [
+      recipe('mocha-shared', /1 passing/, '--timeout=60000'),
+      recipe('playwright', /1 passed/),
+      recipe('playwright-shared', /1 passed/),
+    ]),
     runtime('bun', /8 pass\n/, '--timeout=60000'),
-    long(runtime('deno', /8 passed/, '--allow-all', '--no-check')),
+    ...variants('runtimes', [
+      recipe('bun', /1 pass\n/),
+      recipe('deno', /1 passed/),
+      runtime('deno', /8 passed/, '--allow-all', '--no-check'),
+    ]),
   ),
   needing(
     () => missingNode(NEW_NODE),
-    shop({
-      script: 'vitest',
-      args: [MAX_WORKERS, '--no-isolate', '--reporter=verbose'],
-      program: nodeProgram(NEW_NODE),
-      file: 'shop.test.mjs',
-      result: /✓ .* > (?<test>[^:\n]+):.* (?<ms>\d+)ms/g,
-    }),
+    long(
+      shop({
+        script: 'vitest',
+        args: [MAX_WORKERS, '--no-isolate', '--reporter=verbose'],
+        program: nodeProgram(NEW_NODE),
+        file: 'shop.test.mjs',
+        result: /✓ .* > (?<test>[^:\n]+):.* (?<ms>\d+)ms/g,
+      }),
+    ),
   ),
   needing(missingPostgres, ...GUIDE),
   needing(missingConfluentKafka, {
@@ -357,11 +371,13 @@ export const suites: readonly OwnBrokersSuite[] = [
   needing(() => missingDownloads(nestPackages), {
     name: "the recipe 'nestjs' works, and its tests fail if the service is broken",
     isLong: true,
+    matrix: 'projects',
     run: () => inExamples(checkNestjs, NESTJS, nestPackages),
   }),
   needing(() => missingDownloads(avroPackages), {
     name: "the recipe 'avro' works, and its tests fail if the service is broken",
     isLong: true,
+    matrix: 'projects',
     run: () => inExamples(checkAvro, AVRO, avroPackages),
   }),
 ];

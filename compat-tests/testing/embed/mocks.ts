@@ -48,7 +48,8 @@ async function run(runner: keyof typeof RUNNERS, mock: string): Promise<void> {
   });
 }
 
-const MOCK_IN_CI = { jest: 'nock14', vitest: 'msw3', 'node-test': 'nock15' };
+/** One replaces `node:http`, and one watches the sockets. */
+const SHORT_CASES = ['jest nock14', 'vitest msw3'];
 
 export const suite: OwnBrokersSuite = {
   name: 'http-mocks',
@@ -57,8 +58,8 @@ export const suite: OwnBrokersSuite = {
   cases: (Object.keys(RUNNERS) as (keyof typeof RUNNERS)[]).flatMap((runner) =>
     Object.keys(PACKAGES).map((mock) => ({
       name: `ottla/${runner} works with ${mock} and with spawnSync`,
-      matrix: `mocks in ${runner}`,
-      isLong: mock !== MOCK_IN_CI[runner],
+      matrix: 'HTTP mocks',
+      isLong: !SHORT_CASES.includes(`${runner} ${mock}`),
       run: () => run(runner, mock),
     })),
   ),

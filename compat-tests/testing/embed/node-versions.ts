@@ -27,7 +27,7 @@ export const suites: readonly OwnBrokersSuite[] = VERSIONS.map((version) => ({
     {
       name: `the command and the library run on Node ${version}`,
       matrix: 'Node.js',
-      isLong: version !== 20 && version !== 24,
+      isLong: version !== VERSIONS[0],
       run: () =>
         inProject(
           'node-test',
@@ -39,8 +39,9 @@ export const suites: readonly OwnBrokersSuite[] = VERSIONS.map((version) => ({
     },
     {
       name: `Node ${version} takes each fast path`,
-      // Odd versions have no long-term support.
-      isLong: version % 2 === 1,
+      matrix: 'fast paths',
+      // The slow tests cover the running version, and the newest is the most likely to differ.
+      isLong: version !== VERSIONS.at(-1),
       run: async () => {
         const jest = [require.resolve('jest/bin/jest'), '--runInBand', '--runTestsByPath'];
         await runOrThrow(nodeProgram(version), [...jest, ...FAST_PATHS], { cwd: ROOT });

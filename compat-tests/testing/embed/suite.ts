@@ -74,7 +74,8 @@ export const suite: OwnBrokersSuite = {
     },
     ...ENVIRONMENTS.map(([environment]) => ({
       name: `Vitest in ${environment}, with and without fake timers`,
-      isLong: environment === 'happy-dom',
+      matrix: 'DOM',
+      isLong: environment !== 'node',
       run: () =>
         inProject('vitest', async (node) => {
           const args = ['run', `--environment=${environment}`];
@@ -126,6 +127,8 @@ export const suite: OwnBrokersSuite = {
     },
     ...HOOK_RUNS.map(([runner, args, testCount]) => ({
       name: `${runner} resets only between tests, and fails those whose setup has produced`,
+      matrix: 'hooks',
+      isLong: runner !== 'Jest',
       run: () =>
         inCopyOf(join(__dirname, 'projects', 'hooks'), new Map(), async (cwd) => {
           checkVerdicts(await run(process.execPath, args, { cwd, env: QUIET_ENV }), testCount);
@@ -134,10 +137,14 @@ export const suite: OwnBrokersSuite = {
     ...(['jest', 'vitest'] as const).flatMap((runner) => [
       ...['with', 'without'].map((preset) => ({
         name: `the matchers fail the right tests in ${runner} ${preset} the preset`,
+        matrix: 'matchers',
+        isLong: preset !== (runner === 'jest' ? 'with' : 'without'),
         run: () => checkMatchers(runner, preset),
       })),
       {
         name: `ottla/${runner} gives each worker a broker, and cleans it for each file`,
+        matrix: 'workers',
+        isLong: runner === 'vitest',
         run: async () => {
           const { workers, brokers, offsets } = await runThreeFiles(runner, {});
           equal(brokers, workers);
@@ -146,6 +153,8 @@ export const suite: OwnBrokersSuite = {
       },
       {
         name: `ottla/${runner} can share one broker, and never resets it`,
+        matrix: 'workers',
+        isLong: runner === 'jest',
         run: async () => {
           const { brokers, offsets } = await runThreeFiles(runner, { shared: true });
           equal(brokers, 1);

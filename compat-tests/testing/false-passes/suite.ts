@@ -168,16 +168,16 @@ export const suite: ClientTestsSuite = {
   missing: async () =>
     (await missingLibrary('confluent-kafka')) ?? missingLibrary('@platformatic/kafka'),
   async runTests({ only = '', includesLong, sampleSeed }) {
-    // In a sample, one client runs on three nodes, and the others on one node.
+    // In a sample, one client runs on three nodes, besides the short combination.
     const onCluster = sample('clients on three nodes', LIBRARIES, 1, sampleSeed);
     // The clients mostly wait for their own timers, so all combinations run at the same time.
     const runs = LIBRARIES.flatMap((library) =>
       Object.entries(TARGETS).flatMap(([nodes, startTarget]) => {
         const name = `${library} on ${nodes}`;
-        const isLong = startTarget === startCluster && library !== 'kafkajs';
+        const isLong = startTarget === startCluster || library !== 'confluent-kafka';
         if (!new RegExp(only).test(name) || (isLong && !includesLong)) return [];
-        const sampledTarget = onCluster.includes(library) ? startCluster : startBroker;
-        if (sampleSeed !== undefined && startTarget !== sampledTarget) return [];
+        const isInSample = !isLong || (startTarget === startCluster && onCluster.includes(library));
+        if (sampleSeed !== undefined && !isInSample) return [];
         return [run(name, library, startTarget)];
       }),
     );

@@ -12,11 +12,14 @@ export interface Setup {
   /** How often the client commits and sends heartbeats. All its other settings are defaults. */
   readonly intervals: 'default' | 'short';
   readonly isLong: boolean;
+  readonly matrix: string;
 }
 
 interface TestDefinition {
   /** What must be true. */
   readonly name: string;
+  /** The helper, or the verdict of a check. A sample has each kind once for each client. */
+  readonly kind: string;
   readonly client: Client;
   readonly variant: string;
   /** By default, all that the client supports, except share groups. */
@@ -44,6 +47,7 @@ const checks = SERVICES.flatMap((service) =>
   service.clients.map(
     (client): TestDefinition => ({
       name: `check: ${client} ${service.variant} ${VERDICTS[service.verdict]} ${service.claims}`,
+      kind: service.verdict,
       client,
       variant: service.variant,
       ...(service.protocols && { protocols: service.protocols }),
@@ -61,6 +65,7 @@ function helperTest(
 ): TestDefinition {
   return {
     name: `${helper}: ${client} ${variant} ${what}`,
+    kind: helper,
     client,
     variant,
     isInShortRun: helper === 'redeliver' && variant === 'awaits',
@@ -129,6 +134,7 @@ export const TESTS: readonly Test[] = [...checks, ...helpers].map((one) => ({
       ...broker,
       protocol,
       isLong: !(one.isInShortRun && protocol === 'classic' && name === SIMPLEST_BROKER),
+      matrix: `${one.kind} with ${one.client}`,
       name: `${one.name} (${protocol}, ${name})`,
     })),
   ),

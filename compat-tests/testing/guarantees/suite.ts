@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { startBroker, startCluster } from '../../../src';
 import { temporaryDir } from '../../support/ottla';
-import { sample } from '../../support/sample';
+import { sample, selectTests } from '../../support/sample';
 import { type ClientTestsSuite, unique } from '../../support/suite';
 import { withTimeout } from '../../support/timeout';
 import { HostPool, type Library, missingLibrary, type ServiceName } from '../services/host';
@@ -17,8 +17,9 @@ import type { Client } from './services';
 const NAME = 'guarantees';
 /** The runs mostly wait for the timers of their clients, but all brokers share this process. */
 const CONCURRENCY = 20;
-/** Without `--runs`, each test runs in this many of its setups. */
+/** Without `--runs` and `--sample`, each test runs in this many of its setups. */
 const SAMPLE_SIZE = 2;
+const SETUPS = TESTS.flatMap(({ setups }) => setups);
 const CORRECT: readonly Outcome[] = ['found', 'held', 'passed'];
 /** Otherwise empty fetches, and the internal topics of clusters, would take most of the CPU. */
 const SETTINGS = {
@@ -163,19 +164,19 @@ async function runAll(tests: readonly Test[], times: number | undefined): Promis
 
 export const suite: ClientTestsSuite = {
   name: NAME,
-  tests: TESTS.flatMap(({ setups }) => setups),
+  tests: SETUPS,
   missing: async ({ includesLong }) =>
     (await missingLibrary('confluent-kafka')) ??
     (await missingLibrary('Java')) ??
     (includesLong ? missingLibrary('Go') : undefined),
-  async runTests({ only = '', includesLong, runs, seed }) {
-    const isSelected = ({ name, isLong }: Setup) =>
-      new RegExp(only).test(name) && (includesLong || !isLong);
-    const isSampled = includesLong && runs === undefined;
+  async runTests(options) {
+    const { includesLong, runs, seed, sampleSeed } = options;
+    const selected = selectTests(SETUPS, options);
+    const isSampled = includesLong && runs === undefined && sampleSeed === undefined;
     if (isSampled)
       print(`each test runs in at most ${SAMPLE_SIZE} setups, chosen by --seed ${seed}`);
     const tests = TESTS.map((test) => {
-      const setups = test.setups.filter(isSelected);
+      const setups = test.setups.filter((setup) => selected.includes(setup));
       if (!isSampled) return { ...test, setups };
       // The seed is printed once above, not for each test.
       return {

@@ -2,7 +2,8 @@
 import { match } from 'node:assert/strict';
 import { join } from 'node:path';
 import { runOrThrow } from '../../support/process';
-import type { ClientTestsSuite, SuiteOptions } from '../../support/suite';
+import { selectTests } from '../../support/sample';
+import type { ClientTestsSuite, Selectable, SuiteOptions } from '../../support/suite';
 import { withTimeout } from '../../support/timeout';
 import { QUIET_ENV, ROOT } from '../embed/project';
 import { HostPool, type Library, missingLibrary } from '../services/host';
@@ -11,10 +12,8 @@ import { runGroupsTests } from './groups/run';
 
 const NAME = 'idle';
 
-interface Test {
-  readonly name: string;
+interface Test extends Selectable {
   readonly library: Library;
-  readonly isLong?: boolean;
   run(hosts: HostPool, options: SuiteOptions): Promise<void>;
 }
 
@@ -42,6 +41,7 @@ const TESTS: readonly Test[] = [
       name: `right tests need only the option groups on a broker with ${JSON.stringify(options)}`,
       library: 'Python frameworks',
       isLong: true,
+      matrix: 'the option groups',
       async run() {
         for (const line of await runGroupsTests(options)) print(line);
       },
@@ -49,12 +49,10 @@ const TESTS: readonly Test[] = [
   ),
   ...FRAMEWORKS.map((framework) => ({
     ...framework,
+    matrix: 'frameworks',
     run: async (hosts: HostPool) => checkFramework(framework, await hosts.get(framework.library)),
   })),
 ];
-
-const selected = ({ only = '', includesLong }: SuiteOptions) =>
-  TESTS.filter(({ name, isLong }) => new RegExp(only).test(name) && (includesLong || !isLong));
 
 async function passes(test: Test, hosts: HostPool, options: SuiteOptions): Promise<boolean> {
   const startedAt = Date.now();
@@ -72,7 +70,7 @@ export const suite: ClientTestsSuite = {
   name: NAME,
   tests: TESTS,
   async missing(options) {
-    for (const { library } of selected(options)) {
+    for (const { library } of selectTests(TESTS, options)) {
       const reason = await missingLibrary(library);
       if (reason !== undefined) return reason;
     }
@@ -82,7 +80,7 @@ export const suite: ClientTestsSuite = {
     const hosts = new HostPool();
     // The services mostly wait, so all tests run at the same time.
     const results = await Promise.all(
-      selected(options).map((test) => passes(test, hosts, options)),
+      selectTests(TESTS, options).map((test) => passes(test, hosts, options)),
     );
     await hosts.kill();
     const passed = results.filter(Boolean).length;

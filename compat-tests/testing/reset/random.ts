@@ -90,7 +90,8 @@ export const suites: OwnBrokersSuite[] = CLIENTS.flatMap(({ library, variants })
     missing: () => missingLibrary(library),
     cases: variants.map((variant) => ({
       name: `${library} (${variant.name}) has seen every record whenever waitForIdle resolves`,
-      isLong: variant.isLong === true,
+      isLong: variant.isLong === true || start === startCluster,
+      matrix: 'clients',
       run: () => check(start, library, variant),
     })),
   })),

@@ -51,6 +51,8 @@ export const suite: OwnBrokersSuite = {
   missing: missingStreams,
   cases: ['classic', 'streams'].map((protocol) => ({
     name: `a reset empties a store, and a restore reverts it (${protocol} protocol)`,
+    isLong: true,
+    matrix: 'group protocols',
     run: () => check(protocol),
   })),
 };

@@ -128,9 +128,8 @@ function suiteOf(
   const { library, modes, optionsFor } = client;
   const cases = modes.map((mode) => ({
     name: `${library} (${mode}) receives each record once after reset, restore and advanceTime`,
-    isLong: library === 'Java' || start === startCluster,
-    // Every mode runs on one node, so a sample is enough on a cluster.
-    ...(start === startCluster && { matrix: `${library} on a cluster` }),
+    isLong: library === 'Java' || mode !== 'classic' || start === startCluster,
+    matrix: start === startCluster ? 'clients on a cluster' : `modes of ${library}`,
     async run() {
       // The service has its own host, because the test checks everything that the process logs.
       const [target, host] = await Promise.all([start(OPTIONS), Host.start(library)]);

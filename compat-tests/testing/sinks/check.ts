@@ -10,6 +10,7 @@ export interface Check {
   /** What must be true. */
   readonly name: string;
   readonly isLong: boolean;
+  readonly matrix: string;
   readonly service: ServiceSpec;
   readonly guarantee: 'at-least-once' | 'exactly-once';
   readonly target: 'sink' | 'sink without fail' | 'topic';

@@ -106,6 +106,7 @@ function checkOf({ framework, handler, code }: Row, verdict: Verdict, remedy?: R
   return {
     name: `${remedy ? 'remedy' : 'defaults'}: ${framework}, ${code}: ${verdict}`,
     isLong: true,
+    matrix: remedy ? 'remedies' : 'defaults',
     service: { ...FRAMEWORKS[framework], options },
     guarantee: 'at-least-once',
     target: handler === 'insert' ? 'sink' : 'topic',

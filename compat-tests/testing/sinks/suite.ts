@@ -4,10 +4,11 @@
  */
 
 import { missingPostgres, type Postgres, startPostgres } from '../../support/postgres';
+import { selectTests } from '../../support/sample';
 import type { ClientTestsSuite, SuiteOptions } from '../../support/suite';
 import { withTimeout } from '../../support/timeout';
 import { HostPool, missingLibrary } from '../services/host';
-import { type Check, runCheck } from './check';
+import { runCheck } from './check';
 import { crashAndRestart, expectRows } from './crashes';
 import { expectTableInGuide, FRAMEWORK_CHECKS } from './frameworks';
 import { DESIGNS, PLATFORMS, verdictOf, WALLET_CHECKS } from './wallets';
@@ -20,17 +21,12 @@ const CHECKS = [...WALLET_CHECKS, ...FRAMEWORK_CHECKS];
 const CRASH_TESTS = PLATFORMS.flatMap((platform) =>
   DESIGNS.map((design) => {
     const name = `kill -9: ${platform.name}, ${design.name}: ${verdictOf(design)}`;
-    return { name, isLong: true, platform, design };
+    return { name, isLong: true, matrix: 'crashes', platform, design };
   }),
 );
 const TABLE_TEST = { name: "the guide has the table of the frameworks' defaults", isLong: false };
 
 const print = (line: string) => process.stdout.write(`${NAME}: ${line}\n`);
-
-const selectedBy =
-  ({ only = '', includesLong }: SuiteOptions) =>
-  ({ name, isLong }: Pick<Check, 'name' | 'isLong'>) =>
-    new RegExp(only).test(name) && (includesLong || !isLong);
 
 /** Prints the result, and returns whether the test has passed. */
 async function runTest(name: string, body: () => unknown): Promise<boolean> {
@@ -56,7 +52,7 @@ function summaryOf(durationsMs: readonly number[], runs: number): string {
 /** Returns for each check whether all its runs have passed. */
 async function runChecks(options: SuiteOptions, postgres: Postgres): Promise<boolean[]> {
   const { runs = 1 } = options;
-  const checks = CHECKS.filter(selectedBy(options));
+  const checks = selectTests(CHECKS, options);
   const results = checks.map((check) => ({ check, durationsMs: [] as number[] }));
   const queue = Array.from({ length: runs }, () => results).flat();
   const hosts = new HostPool();
@@ -80,7 +76,7 @@ async function runChecks(options: SuiteOptions, postgres: Postgres): Promise<boo
 /** The platforms take turns, so that their short sessions do not expire for lack of CPU time. */
 async function runCrashTests(options: SuiteOptions, postgres: Postgres): Promise<boolean[]> {
   const results: boolean[] = [];
-  const selected = CRASH_TESTS.filter(selectedBy(options));
+  const selected = selectTests(CRASH_TESTS, options);
   for (const platform of new Set(selected.map((test) => test.platform))) {
     const tests = selected.filter((test) => test.platform === platform);
     const designs = tests.map(({ design }) => design);
@@ -97,8 +93,8 @@ export const suite: ClientTestsSuite = {
   tests: [TABLE_TEST, ...CRASH_TESTS, ...CHECKS],
   async missing(options) {
     const libraries = new Set([
-      ...CHECKS.filter(selectedBy(options)).map(({ service }) => service.library),
-      ...CRASH_TESTS.filter(selectedBy(options)).map(({ platform }) => platform.library),
+      ...selectTests(CHECKS, options).map(({ service }) => service.library),
+      ...selectTests(CRASH_TESTS, options).map(({ platform }) => platform.library),
     ]);
     let reason = await missingPostgres();
     for (const library of libraries) reason ??= await missingLibrary(library);
@@ -106,7 +102,7 @@ export const suite: ClientTestsSuite = {
   },
   async runTests(options) {
     const results: boolean[] = [];
-    if (selectedBy(options)(TABLE_TEST)) {
+    if (selectTests([TABLE_TEST], options).length > 0) {
       results.push(await runTest(TABLE_TEST.name, expectTableInGuide));
     }
     const postgres = await startPostgres();

@@ -82,6 +82,7 @@ function verdictCheck(platform: Platform, design: Design): Check {
     name: `check: ${platform.name}, ${design.name}: ${verdict}`,
     // Only a service that loses messages ends the check before its writes have failed for 30 s.
     isLong: platform.name !== 'Node.js' || verdict !== 'loses messages',
+    matrix: `a wallet that ${verdict}`,
     service: wallet(platform, design, platform.shortIntervals),
     guarantee: 'exactly-once',
     target: 'sink',
@@ -91,7 +92,7 @@ function verdictCheck(platform: Platform, design: Design): Check {
 
 /** These show how long a check of the correct service takes in other setups. */
 function durationChecks(platform: Platform): Check[] {
-  const check = verdictCheck(platform, CORRECT);
+  const check = { ...verdictCheck(platform, CORRECT), matrix: 'durations' };
   const name = `duration: ${platform.name}, correct: ${check.verdict}`;
   const service = wallet(platform, CORRECT, {});
   const target = 'sink without fail';

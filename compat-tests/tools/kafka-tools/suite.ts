@@ -24,5 +24,9 @@ export const suite: OwnBrokersSuite = {
   name: 'kafka-tools',
   broker: 'own',
   missing: missingKafka,
-  cases: SCENARIOS.map((scenario) => ({ ...scenario, run: () => compare(scenario) })),
+  cases: SCENARIOS.map((scenario) => ({
+    ...scenario,
+    matrix: 'tools',
+    run: () => compare(scenario),
+  })),
 };

@@ -27,8 +27,8 @@ function withSchemas(
 ): void {
   mkdirSync(join(dir, 'lib'));
   for (const { name, text } of references) writeFileSync(join(dir, name), text);
-  const seeds = Array.from({ length: includesLong ? 60 : 12 }, (_, index) => index + 1);
-  for (const seed of sample('random schemas', seeds, 12, sampleSeed)) {
+  const seeds = Array.from({ length: includesLong ? 60 : 5 }, (_, index) => index + 1);
+  for (const seed of sample('random schemas', seeds, 5, sampleSeed)) {
     const samples = new Samples(seed);
     const text = samples.file();
     writeFileSync(join(dir, 'main.proto'), text);

@@ -63,7 +63,7 @@ export const COMPACTION_BUGS: readonly CompactionBug[] = [
   },
 ];
 
-/** The history that CI searches completely. So it is known to pass without these bugs. */
+/** The history that `--ci --all` searches completely. So it is known to pass without these bugs. */
 export const CI_COMPACTION_SEED = 2;
 /** These bugs show at many operations, so a sample is enough. */
 const STRIDE = 4;

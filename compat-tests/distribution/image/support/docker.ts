@@ -12,13 +12,11 @@ import {
   run,
   Server,
 } from '../../../support/process';
+import type { Selectable } from '../../../support/suite';
 import { until } from '../../../support/until';
 import type { Engine } from './engine';
 
-export interface ImageCase {
-  /** What must be true. */
-  readonly name: string;
-  readonly isLong?: boolean;
+export interface ImageCase extends Selectable {
   /** Installs what the case needs. Returns why it cannot run here, or undefined. */
   missing?(): Promise<string | undefined>;
   run(docker: Docker): Promise<void>;
