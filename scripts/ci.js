@@ -31,7 +31,9 @@ const REQUIRED_SUITES = full ? ['apache-kafka'] : [];
 const JOB_COUNT = 8;
 /** A job may take twice as long as its steps are expected to, and this long for its downloads. */
 const DOWNLOAD_MINUTES = 30;
-const JEST_ENV = { OTTLA_REPORT_SLOW_FILES: '1', ...(full && { OTTLA_ALL_VARIANTS: '1' }) };
+/** Without `--all`, the slow tests always run the same sample of their variants. */
+const TEST_SEED = all ? sample : '1';
+const JEST_ENV = { OTTLA_REPORT_SLOW_FILES: '1', TEST_SAMPLE: full ? undefined : TEST_SEED };
 
 const INSTALL = {
   name: "Debian's packages",
@@ -39,7 +41,10 @@ const INSTALL = {
   command: ['bash', '.ci/install', ...ifAll],
 };
 // `fullSeconds` is a generous estimate of the wall time with `--full`, as in the schedule.
-const LAYERS = { ...STEPS.layers, fullSeconds: 80 };
+const STATIC_CHECKS = [
+  { ...STEPS.lint, fullSeconds: 80 },
+  { ...STEPS.layers, fullSeconds: 80 },
+];
 /** `npm test` beside the broker of `npm start`, and never as root. */
 const README = { ...script('tests', 'printed', 'test:readme'), env: JEST_ENV, fullSeconds: 200 };
 const SLOW_TESTS = [
@@ -54,11 +59,10 @@ const PREPARE = script(
 );
 const SIMULATION = script('simulation', 'printed', 'simulate', '--ci', ...ifAll, ...ifSampled);
 /**
- * Lint and the simulation have no timeouts, so they can wait for the CPU time that other steps
- * leave. The fuzzer cannot, because it also starts real brokers.
+ * The simulation has no timeouts, so it can wait for the CPU time that other steps leave. The
+ * fuzzer cannot, because it also starts real brokers.
  */
 const BACKGROUND = [
-  { ...STEPS.lint, niceness: 19, fullSeconds: 200 },
   { ...SIMULATION, niceness: 19, fullSeconds: 1500 },
   ...(all ? [{ ...script('fuzzer', 'once', 'fuzz', ...ifSampled), fullSeconds: 1500 }] : []),
 ];
@@ -92,7 +96,7 @@ function suitesWith(load) {
 }
 
 async function runAllSteps(run) {
-  await run.inParallel([LAYERS, STEPS.package, INSTALL]);
+  await run.inParallel([...STATIC_CHECKS, STEPS.package, INSTALL]);
   // It runs alone, so that its duration is the one that a contributor sees.
   await run.inOrder([README]);
   const background = run.inParallel(BACKGROUND);
@@ -115,7 +119,7 @@ function planJobs() {
   if (!all || !full) throw new Error('Jobs exist only with --all --full.');
   const loads = new Set(SCHEDULE.map(({ load }) => load));
   const suites = [...loads].flatMap(suitesWith);
-  const steps = [LAYERS, README, ...SLOW_TESTS, ...BACKGROUND, INSTRUCTIONS, ...suites];
+  const steps = [...STATIC_CHECKS, README, ...SLOW_TESTS, ...BACKGROUND, INSTRUCTIONS, ...suites];
   const jobs = Array.from({ length: JOB_COUNT }, () => ({ steps: [], seconds: 0 }));
   for (const step of steps.sort((first, second) => second.fullSeconds - first.fullSeconds)) {
     if (!(step.fullSeconds > 0)) throw new Error(`${step.name} needs its time without a sample.`);

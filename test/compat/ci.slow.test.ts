@@ -28,7 +28,7 @@ test('property tests have a fixed seed', () => {
 async function runCi(failing: string, ...args: string[]) {
   const dir = temporaryDir();
   const text = `#!/bin/sh
-    echo "variables: $OTTLA_REPORT_SLOW_FILES,$OTTLA_ALL_VARIANTS"
+    echo "variables: $OTTLA_REPORT_SLOW_FILES,$TEST_SAMPLE"
     echo '1 passed, 0 failed'
     for word; do [ "$word" != ${failing} ] || exit 1; done`;
   for (const name of ['npm', 'bash', 'git', 'sh', 'nice']) {
@@ -65,9 +65,9 @@ test('CI with --all passes one seed to its steps, and samples nothing with --ful
 test('CI has Jest report slow files, and run all variants only with --full', async () => {
   const variablesOf = async (...args: string[]) =>
     (await runCi('nothing', ...args)).stdout.match(/(?<=^variables: )1.*/gm);
-  expect(await variablesOf()).toEqual(['1,', '1,', '1,']);
-  expect(await variablesOf('--all')).toEqual(['1,', '1,', '1,']);
-  expect(await variablesOf('--all', '--full')).toEqual(['1,1', '1,1', '1,1']);
+  expect(await variablesOf()).toEqual(['1,1', '1,1', '1,1']);
+  expect(await variablesOf('--all', '--sample', '7')).toEqual(['1,7', '1,7', '1,7']);
+  expect(await variablesOf('--all', '--full')).toEqual(['1,', '1,', '1,']);
 });
 
 test('each step of the complete run is in exactly one nightly job', async () => {

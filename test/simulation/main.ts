@@ -135,7 +135,7 @@ function focusOf(name: string): Focus {
 async function simulateNewGroups(run: Run, coversAllEvents: boolean): Promise<void> {
   for (const focus of FOCUSES) {
     if (coversAllEvents) await run.check(`${focus} groups`, () => cover(run, focus));
-    else await run.world(worldOf(FIRST_COVER_SEED, { nodes: 3, focus }));
+    else await run.world(worldOf(FIRST_COVER_SEED, { nodes: 3, focus, tinyTurnsProbability: 0 }));
   }
 }
 
