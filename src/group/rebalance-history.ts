@@ -13,6 +13,8 @@ import type {
 export interface RebalanceCause {
   readonly kind: CauseKind;
   readonly reason: string;
+  readonly clientReason?: Rebalance['clientReason'];
+  readonly timeout?: Rebalance['timeout'];
   /** Absent if no member caused it. */
   readonly member?: MemberName | undefined;
 }
@@ -99,11 +101,15 @@ export class RebalanceHistory {
   }
 
   #start(groupId: string, startMs: number, cause: RebalanceCause): void {
-    const { kind, member } = cause;
+    const { kind, member, timeout = null } = cause;
     const reason = shortened(cause.reason);
+    const clientReason = cause.clientReason ? shortened(cause.clientReason) : null;
     const causedBy = member === undefined ? null : nameOf(member);
     const { memberId = '', clientId = '', clientHost = '' } = causedBy ?? {};
-    const last = { timestampMs: startMs, memberId, clientId, clientHost, reason };
+    const summary = clientReason
+      ? shortened(`${reason}; client's reason: ${clientReason}`)
+      : reason;
+    const last = { timestampMs: startMs, memberId, clientId, clientHost, reason: summary };
     const { counts = {}, entries = [] }: Partial<History> = this.#groups.get(groupId) ?? {};
     this.#groups.set(groupId, { last, counts, entries });
     counts[kind] = (counts[kind] ?? 0) + 1;
@@ -115,6 +121,8 @@ export class RebalanceHistory {
       isInterrupted: false,
       kind,
       reason,
+      clientReason,
+      timeout,
       causedBy,
       result: null,
       joined: NO_MEMBERS,
@@ -136,8 +144,9 @@ export class RebalanceHistory {
 }
 
 /** The constants estimate the overhead of the objects that hold the strings. */
-function sizeOf({ reason, causedBy, waitedFor, joined, left }: Rebalance): number {
-  let size = 200 + reason.length;
+function sizeOf(rebalance: Rebalance): number {
+  const { reason, clientReason, causedBy, waitedFor, joined, left } = rebalance;
+  let size = 200 + reason.length + (clientReason?.length ?? 0);
   for (const member of [causedBy, waitedFor, ...joined.first, ...left.first]) {
     if (member !== null) size += 80 + member.memberId.length + member.clientId.length;
   }

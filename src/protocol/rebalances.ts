@@ -31,6 +31,10 @@ export interface Rebalance {
   readonly isInterrupted: boolean;
   readonly kind: CauseKind;
   readonly reason: string;
+  /** The reason that the member gave for joining or leaving (KIP-800), if any. */
+  readonly clientReason: string | null;
+  /** The timeout that expired. Null unless `kind` is `member_timed_out`. */
+  readonly timeout: 'session' | 'rebalance' | null;
   /** Null if no member caused it. */
   readonly causedBy: MemberName | null;
   /** The generation or group epoch that it led to, and its members. Null unless it is complete. */

@@ -97,6 +97,20 @@ describe('a classic group', () => {
     expect(last).toMatchObject({ kind, causedBy: { memberId: 'a-1', clientId: 'A' } });
   });
 
+  test.each([
+    ['session', ['A joins version=3', 'A syncs', 'time 10s']],
+    ['rebalance', ['A joins version=3 rebalance=12000', 'time 9s', 'A beats', 'time 3s']],
+  ])('says that the %s timeout has removed a member', async (timeout, inputs) => {
+    const { last } = await play(new GroupStory(), ...inputs);
+    expect(last).toMatchObject({ kind: 'member_timed_out', timeout });
+  });
+
+  test("keeps the client's reason apart from the coordinator's", async () => {
+    const inputs = ['A joins version=3', 'A syncs', 'A leaves reason=done'];
+    const { last } = await play(new GroupStory(), ...inputs);
+    expect(last).toMatchObject({ reason: 'member left', clientReason: 'done', timeout: null });
+  });
+
   test('counts the causes, and drops the history when the group is deleted', async () => {
     const story = new GroupStory();
     const { last } = await play(

@@ -15,13 +15,7 @@ import {
   staticMember,
   supportsProtocols,
 } from './group';
-import {
-  type JoinRequest,
-  type JoinResponse,
-  joinError,
-  syncError,
-  withClientReason,
-} from './messages';
+import { type JoinRequest, type JoinResponse, joinError, syncError } from './messages';
 import {
   completeIfAllJoined,
   generationResponse,
@@ -348,5 +342,6 @@ const causeOf = (
 ): RebalanceCause => ({
   kind,
   member: { memberId, clientId: caller.clientId, clientHost: caller.clientHost },
-  reason: withClientReason(reason, request.reason),
+  reason,
+  clientReason: request.reason,
 });

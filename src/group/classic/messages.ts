@@ -31,7 +31,3 @@ export const syncError = (errorCode: ErrorCode): SyncResponse => ({
   errorCode,
   assignment: NO_ASSIGNMENT,
 });
-
-/** Appends the client's own reason for joining or leaving (KIP-800). */
-export const withClientReason = (reason: string, ofClient: string | null): string =>
-  ofClient ? `${reason}; client's reason: ${ofClient}` : reason;

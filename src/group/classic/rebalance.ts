@@ -150,6 +150,7 @@ export function syncTimedOut(update: ClassicGroupUpdate): void {
   update.log('info', 'members removed that did not send SyncGroup in time', { memberIds });
   prepareRebalance(update, {
     kind: 'member_timed_out',
+    timeout: 'rebalance',
     member: missing[0],
     reason: 'member did not send SyncGroup in time',
   });

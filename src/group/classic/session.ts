@@ -4,12 +4,7 @@ import type { TimerName } from '../../state-machine/machine';
 import type { RebalanceCause } from '../rebalance-history';
 import { sessionTimer } from '../timers';
 import { type ClassicGroup, type ClassicMember, haveAllJoined, staticMember } from './group';
-import {
-  type HeartbeatRequest,
-  type LeaveRequest,
-  type LeaveResponse,
-  withClientReason,
-} from './messages';
+import type { HeartbeatRequest, LeaveRequest, LeaveResponse } from './messages';
 import { completeIfAllJoined, completeJoin, prepareRebalance, removeMember } from './rebalance';
 import type { ClassicGroupUpdate } from './update';
 
@@ -50,7 +45,7 @@ export function leave(update: ClassicGroupUpdate, members: LeaveRequest['members
     const errorCode = leaveOne(update, memberId, groupInstanceId, reason || 'not provided');
     if (errorCode === Errors.NONE) {
       const member = before.members.get(memberId) ?? staticMember(before, groupInstanceId ?? '');
-      cause ??= { kind: 'member_left', member, reason: withClientReason('member left', reason) };
+      cause ??= { kind: 'member_left', member, reason: 'member left', clientReason: reason };
     }
     return { memberId, groupInstanceId, errorCode };
   });
@@ -83,6 +78,7 @@ export function sessionTimedOut(update: ClassicGroupUpdate, memberId: string): v
   } else {
     prepareRebalance(update, {
       kind: 'member_timed_out',
+      timeout: 'session',
       member,
       reason: 'session of member timed out',
     });

@@ -81,9 +81,10 @@ export function endSession(update: EpochGroupUpdate, memberId: string): void {
 
 /** Why a member is removed when one of its timers expires. */
 export const TIMEOUT_CAUSES = {
-  session: { kind: 'member_timed_out', reason: 'session of member timed out' },
+  session: { kind: 'member_timed_out', timeout: 'session', reason: 'session of member timed out' },
   rebalance: {
     kind: 'member_timed_out',
+    timeout: 'rebalance',
     reason: 'member did not finish the rebalance within its rebalance timeout',
   },
 } as const;

@@ -20,7 +20,6 @@ import {
   type SyncRequest,
   type SyncResponse,
   syncError,
-  withClientReason,
 } from '../classic/messages';
 import { type Member, MemberState } from '../consumer/member';
 import {
@@ -127,7 +126,8 @@ export function leave(
     if (memberId !== '' && memberId !== member.memberId) return result(Errors.FENCED_INSTANCE_ID);
     removeMember(update, member, {
       kind: 'member_left',
-      reason: withClientReason('member left', reason),
+      reason: 'member left',
+      clientReason: reason,
     });
     return result(Errors.NONE);
   });

@@ -27,8 +27,6 @@ const RECENT_TIMEOUT_MS = 2 * 60_000;
 
 /** Part of the reason that the Java client gives when it leaves after a late poll (KIP-800). */
 const JAVA_LATE_POLL_REASON = 'poll timeout';
-/** Part of the reason in `group/classic/session.ts` and `group/epochs/sessions.ts`. */
-const SESSION_TIMEOUT_REASON = 'session';
 
 /** What a rebalance can be waiting for a member to do. */
 const AWAITED_ACTIONS = {
@@ -131,9 +129,8 @@ export async function checkSessionTimeout(facts: Facts): Promise<Finding | undef
   if (timeouts.length === 1 && hasCommittedSince) return undefined;
   if (description.members.length > 0 && !(await mayHaveUnfinishedMessages(facts))) return undefined;
 
-  // Only the text of the reason tells the session timeout from the rebalance timeout, which
-  // clients set to their poll interval.
-  const isSessionTimeout = reason.includes(SESSION_TIMEOUT_REASON);
+  // Clients set the rebalance timeout to their poll interval.
+  const isSessionTimeout = lastTimeout.timeout === 'session';
   const setting = isSessionTimeout ? 'session.timeout.ms' : 'max.poll.interval.ms';
   const parts = msg`The coordinator of ${formatGroup(description.group)} removed the client
     ${formatClient(member.clientId)} ${formatFrequency(timeouts.length)}, although it was still

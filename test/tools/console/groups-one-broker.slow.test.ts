@@ -98,7 +98,7 @@ test('the detail has members, the time of the oldest unread record, and the reba
       { partition: 1, committed: null, end: 3, lag: null },
     ],
     timeline: {
-      rebalances: [{ reason: "member joined; client's reason: starting", result: { epoch: 1 } }],
+      rebalances: [{ reason: 'member joined', clientReason: 'starting', result: { epoch: 1 } }],
     },
   });
 });

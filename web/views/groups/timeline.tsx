@@ -10,8 +10,6 @@ import { capitalize, escapeInvisible, formatDuration, pluralize } from '../../li
 import { Badge, ClientLink, Notice, Time } from '../../ui';
 import { type Group, LabeledLine, OmittedCount } from './common';
 
-/** In a reason, this separates the coordinator's text from the client's own (KIP-800). */
-const CLIENT_REASON_SEPARATOR = "; client's reason: ";
 const MAX_BAR_WIDTH_PX = 120;
 const MEMBER_ID_SUFFIX_LENGTH = 4;
 
@@ -75,15 +73,14 @@ function RebalanceEntry({
   epochLabel,
   waitingFor,
 }: RebalanceEntryProps) {
-  const { reason, causedBy, result } = rebalance;
-  const [cause = '', ...clientReasonParts] = escapeInvisible(reason).split(CLIENT_REASON_SEPARATOR);
+  const { reason, clientReason, causedBy, result } = rebalance;
   const isRunning = rebalance.endMs === null;
   const hasProblem = isRunning || rebalance.kind === 'member_timed_out';
 
   return (
     <li class={hasProblem ? 'has-problem' : undefined}>
       <div class="group-cause">
-        <strong>{capitalize(cause)}</strong>
+        <strong>{capitalize(escapeInvisible(reason))}</strong>
         {causedBy && <MemberLink member={causedBy} />}
         {isRunning && <Badge tone="warning">running</Badge>}
         {rebalance.isInterrupted && <Badge>interrupted by the next</Badge>}
@@ -101,8 +98,8 @@ function RebalanceEntry({
         <AwaitedMember rebalance={rebalance} />
         <MembershipChange label="Joined" members={rebalance.joined} causedBy={causedBy} />
         <MembershipChange label="Left" members={rebalance.left} causedBy={causedBy} />
-        {clientReasonParts.length > 0 && (
-          <LabeledLine label="Client said">{clientReasonParts.join(' ')}</LabeledLine>
+        {clientReason && (
+          <LabeledLine label="Client said">{escapeInvisible(clientReason)}</LabeledLine>
         )}
         {result && (
           <LabeledLine label={epochLabel}>
