@@ -36,11 +36,10 @@ export async function createTopics(
   await admin.createTopics(client, newTopics).catch((error: unknown) => {
     if (!isClusterFailure(error)) throw error;
     const { message } = error;
-    // Only the message tells which of the topics has failed.
-    const duplicate = newTopics.find(({ topic }) => message.includes(`'${topic}' already exists`));
-    if (duplicate === undefined) throw new OperatorError(message, { cause: error });
+    if (!(error instanceof admin.TopicExistsError))
+      throw new OperatorError(message, { cause: error });
 
-    const advice = leftovers?.explain(duplicate.topic) ?? EXISTING_TOPIC_ADVICE;
+    const advice = leftovers?.explain(error.topic) ?? EXISTING_TOPIC_ADVICE;
     throw new OperatorError((language) => `${message} ${formatText(advice, language)}`, {
       cause: error,
     });

@@ -8,6 +8,7 @@ import {
   type ClusterClient,
   type ClusterMetadata,
   checkResult,
+  ResponseError,
   sortAlphabetically,
   toPartitionName,
 } from './cluster-client';
@@ -97,6 +98,18 @@ export async function describeTopic(
   });
 }
 
+const describeFailedCreation = (topic: string): string => `The topic ${topic} was not created`;
+
+/** `createTopics` was asked for a topic that exists already. */
+export class TopicExistsError extends ResponseError {
+  constructor(
+    readonly topic: string,
+    brokerMessage: string | null,
+  ) {
+    super(Errors.TOPIC_ALREADY_EXISTS, describeFailedCreation(topic), brokerMessage || undefined);
+  }
+}
+
 /**
  * Creates topics in one request, and returns the names of those that did not exist before. Rejects
  * if one of them fails, although the others may have been created.
@@ -114,7 +127,8 @@ export async function createTopics(
   for (const result of response.topics) {
     const alreadyExists = result.errorCode === Errors.TOPIC_ALREADY_EXISTS;
     if (alreadyExists && namesThatMayExist.has(result.name)) continue;
-    checkResult(result, `The topic ${result.name} was not created`);
+    if (alreadyExists) throw new TopicExistsError(result.name, result.errorMessage);
+    checkResult(result, describeFailedCreation(result.name));
     createdNames.push(result.name);
   }
   return createdNames;

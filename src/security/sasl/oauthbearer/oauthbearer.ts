@@ -8,7 +8,7 @@ import type { Principal } from '../../principal';
 import { jaasSetting, parseJaasConfig } from '../jaas';
 import { type SaslContext, SaslError, type SaslMechanism, type SaslServer } from '../sasl-server';
 import { signedTokens } from './signed-tokens';
-import type { TokenValidator, ValidToken } from './token-validator';
+import { InvalidTokenError, type TokenValidator, type ValidToken } from './token-validator';
 import { unsecuredTokens } from './unsecured-tokens';
 
 /** The validators by Java class in `sasl.server.callback.handler.class`, without its package. */
@@ -99,9 +99,9 @@ class OAuthBearerServer implements SaslServer {
       this.#token = valid;
       return new Uint8Array();
     } catch (error) {
-      if (!(error instanceof SaslError) || !error.clientMessage?.startsWith('{')) throw error;
+      if (!(error instanceof InvalidTokenError)) throw error;
       this.#rejection = error;
-      return Buffer.from(error.clientMessage);
+      return Buffer.from(error.status);
     }
   }
 }

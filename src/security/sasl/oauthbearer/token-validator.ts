@@ -12,16 +12,27 @@ export interface ValidToken {
   readonly expiresAtMs: WallMs;
 }
 
+/** The client gets `status` as a challenge, and its login fails only after its reply (RFC 7628). */
+export class InvalidTokenError extends SaslError {
+  constructor(
+    reason: string,
+    fix: string,
+    readonly status: string,
+  ) {
+    super(reason, { fix, clientMessage: status });
+  }
+}
+
 /**
  * `reason` and `fix` are for the log. The client only gets the status, and the scope that it needs
  * if that is what the token lacks.
  */
 export function invalidToken(reason: string, fix: string, neededScope?: string): SaslError {
-  const clientMessage =
+  const status =
     neededScope === undefined
       ? '{"status":"invalid_token"}'
       : `{"status":"insufficient_scope", "scope":"${neededScope}"}`;
-  return new SaslError(reason, { fix, clientMessage });
+  return new InvalidTokenError(reason, fix, status);
 }
 
 /** Like `JSON.parse`, but errors do not quote the input. */
