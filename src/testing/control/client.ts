@@ -23,7 +23,7 @@ import { stringifySchema } from '../helpers/encoding';
 import { stringifyExactly } from '../helpers/exact-json';
 import { createFaultHandle, createHoldHandle } from '../helpers/fault-handle';
 import type { TestHelpers } from '../helpers/types';
-import { TimeoutError } from '../helpers/wait';
+import { TimeoutError, type TimeoutParts } from '../helpers/wait';
 import { METHODS } from '../method-table';
 import { PLUMBING, type WithPlumbing } from '../plumbing';
 import type { StateHelpers } from '../state/types';
@@ -199,19 +199,26 @@ async function send(endpoint: Endpoint, method: MethodName, fields: Fields): Pro
   if (status === 200) return body ?? undefined;
 
   const message =
-    isObject(body) && typeof body.error === 'string'
-      ? body.error
-      : `${publicName}: ${endpoint.url} responded with status ${status}.`;
+    readString(body, 'error') ?? `${publicName}: ${endpoint.url} responded with status ${status}.`;
   switch (status) {
     case STATUS.invalidArgument:
       throw new TypeError(message);
     case STATUS.timedOut:
-      throw new TimeoutError(message);
+      throw isTimeoutBody(body) ? new TimeoutError(body) : new Error(message);
     case STATUS.failed:
-      throw new RemoteError(message);
+      throw new RemoteError(message, readString(body, 'lastState'));
     default:
       throw new Error(message);
   }
+}
+
+function readString(body: unknown, field: string): string | undefined {
+  const value = isObject(body) ? body[field] : undefined;
+  return typeof value === 'string' ? value : undefined;
+}
+
+function isTimeoutBody(body: unknown): body is TimeoutParts {
+  return ['call', 'outcome', 'lastState'].every((field) => readString(body, field) !== undefined);
 }
 
 /** A body that is not JSON counts as no response, because another server must have sent it. */

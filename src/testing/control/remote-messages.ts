@@ -43,9 +43,6 @@ type ReceivedMessage = Message<'base64'> & {
   readonly decoded?: { [Name in Part]?: CompactDecoded };
 };
 
-/** Matches the start of the broker's TimeoutError for `read`, which sends a timeout of 0. */
-const TIMEOUT_PREFIX = /^messages\(.*?\) timed out after 0 ms: /;
-
 /** Creates the helpers on top of `call`, which sends one request to the control port. */
 export function createMessageHelpers(call: Dispatch, waitTimeoutMs: number): MessageHelpers {
   const source = createMessageSource(call, waitTimeoutMs);
@@ -107,10 +104,9 @@ function createMessageSource(call: Dispatch, waitTimeoutMs: number): MessageSour
       try {
         return await fetchMessages(call, topic, { ...options, timeout: 0 });
       } catch (error) {
-        const isTemporary = error instanceof RemoteError || error instanceof TimeoutError;
-        if (!isTemporary) throw error;
         // The wait that the test has called adds its own name, timeout and diagnosis.
-        throw new NotReadyError(error.message.replace(TIMEOUT_PREFIX, '').replace(/\n.*/s, ''));
+        if (error instanceof TimeoutError) throw new NotReadyError(error.parts.lastState);
+        throw error instanceof RemoteError ? new NotReadyError(error.lastState) : error;
       }
     },
   };

@@ -1,4 +1,5 @@
 /** The control port serves the test helpers as JSON over HTTP, to other processes and languages. */
+
 import { formatText, LANGUAGES, type Language } from '../../base/language';
 import { getErrorText } from '../../base/localized-error';
 import { OperatorError } from '../../base/operator-error';
@@ -16,7 +17,8 @@ import { callMethod, METHOD_NAMES, type MethodName } from '../declarations';
 import { check, integer } from '../helpers/arguments';
 import type { ReadMessage } from '../helpers/decoded';
 import { isClusterFailure, isInvalidArgument } from '../helpers/failures';
-import { TimeoutError } from '../helpers/wait';
+import { mapValues } from '../helpers/map-values';
+import { NotAwaitedError, TimeoutError } from '../helpers/wait';
 import { PLUMBING, type WithPlumbing } from '../plumbing';
 import type { Info } from './api';
 import {
@@ -178,7 +180,13 @@ function hasHelpers(broker: ServedBroker): broker is BrokerInfo & WithPlumbing {
 function toHttpError(error: unknown, language: Language | undefined): unknown {
   const message = formatText(getErrorText(error), language);
   if (isInvalidArgument(error)) return new HttpError(STATUS.invalidArgument, message);
-  if (error instanceof TimeoutError) return new HttpError(STATUS.timedOut, message);
+  if (error instanceof TimeoutError) {
+    const fields = mapValues({ ...error.parts }, (part) => formatText(part, language));
+    return new HttpError(STATUS.timedOut, message, { fields });
+  }
+  if (error instanceof NotAwaitedError) {
+    return new HttpError(STATUS.failed, message, { fields: { lastState: error.lastState } });
+  }
   if (isClusterFailure(error)) return new HttpError(STATUS.failed, message);
   return error;
 }

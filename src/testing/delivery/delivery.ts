@@ -140,11 +140,12 @@ export class Delivery implements DeliveryCalls {
       return await this.helpers.waitForGroup(groupId, { members: memberCount, timeout }, wait.call);
     } catch (error) {
       if (!(error instanceof TimeoutError && this.faults.isHolding)) throw error;
-      throw new TimeoutError(
-        (language) =>
-          `${formatText(error.text, language)}\n` +
-          'If a hold blocks a member, set the option wait to false.',
-      );
+      const { parts } = error;
+      const advice = 'If a hold blocks a member, set the option wait to false.';
+      throw new TimeoutError({
+        ...parts,
+        outcome: (language) => `${formatText(parts.outcome, language)}\n${advice}`,
+      });
     }
   }
 

@@ -2,7 +2,7 @@
  * The helper `expectMessages`. To show that no further message comes, it watches the topic for a
  * while, waits until the services are idle, and then counts once more.
  */
-import { describeCall, formatText, type Text } from '../../base/language';
+import { describeCall, type Text } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
 import { check, checkFields, IDLE_OPTIONS, integer, isValid, rule } from './arguments';
 import { formatMessageLine } from './format';
@@ -114,12 +114,7 @@ async function readMatches({ source, topic, filter, call }: Expectation): Promis
     return await source.messages(topic, filter);
   } catch (error) {
     if (!(error instanceof TimeoutError)) throw error;
-    // The error must name the helper that the test has called. The replacement is a function,
-    // because `$` has a special meaning in a replacement string.
-    throw new TimeoutError((language) =>
-      formatText(error.text, language).replace(`messages('${topic}')`, () =>
-        formatText(call, language),
-      ),
-    );
+    // The error must name the helper that the test has called.
+    throw new TimeoutError({ ...error.parts, call });
   }
 }

@@ -63,7 +63,7 @@ import type {
   WaitForGroupOptions,
   WaitOptions,
 } from './types';
-import { formatList, NotReadyError, onOwnLine, type Wait, waitFor } from './wait';
+import { formatList, NotAwaitedError, NotReadyError, onOwnLine, type Wait, waitFor } from './wait';
 import { waitForGroup } from './wait-for-group';
 import { waitForMessages } from './wait-for-messages';
 
@@ -182,7 +182,7 @@ export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
         if (!(error instanceof MissingPositionError)) throw error;
         const exists = this.#nodes.image.topicByName(topic) !== undefined;
         const advice = exists ? [] : [MISSING_TOPIC_ADVICE, this.diagnostics.describeWrites()];
-        throw new OperatorError([error.message, ...advice].join('\n'));
+        throw new NotAwaitedError(error.message, advice);
       }),
     );
     return await inTurns(this.clock, selectMessages(topic, messages, options));

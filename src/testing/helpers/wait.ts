@@ -1,6 +1,8 @@
 /** The polling loop behind the helpers' waits, and the parts of their timeout errors. */
+
 import { formatText, type Text } from '../../base/language';
 import { LocalizedError } from '../../base/localized-error';
+import { OperatorError } from '../../base/operator-error';
 import { pluralize } from '../../base/pluralize';
 import type { Clock } from '../../platform/platform';
 import type { Group, PartitionLag } from './types';
@@ -13,9 +15,47 @@ const BACKOFF_FRACTION = 0.05;
 /** A later attempt may succeed. The message describes the current state, in lower case. */
 export class NotReadyError extends LocalizedError {}
 
+/** The parts of a timeout's message, for a caller that reports the timeout as its own. */
+export interface TimeoutParts {
+  /** The call that has waited, for example `waitForIdle('billing')`. */
+  readonly call: Text;
+  /** The rest of the message, which starts with `timed out after`. */
+  readonly outcome: Text;
+  /** What the last attempt has found, without the further facts in `outcome`. */
+  readonly lastState: Text;
+}
+
 /** A wait has given up. The message names the call, and describes the last state. */
 export class TimeoutError extends LocalizedError {
   override readonly name = 'TimeoutError';
+  /** It is private, because test runners print the public fields of an error. */
+  readonly #parts: TimeoutParts;
+
+  constructor(parts: TimeoutParts) {
+    super(
+      (language) => `${formatText(parts.call, language)} ${formatText(parts.outcome, language)}`,
+    );
+    this.#parts = parts;
+  }
+
+  get parts(): TimeoutParts {
+    return this.#parts;
+  }
+}
+
+/** A helper does not wait for a state that may still change, such as a missing topic. */
+export class NotAwaitedError extends OperatorError {
+  readonly #lastState: string;
+
+  constructor(lastState: string, advice: readonly string[]) {
+    super([lastState, ...advice].join('\n'));
+    this.#lastState = lastState;
+  }
+
+  /** The message without the advice, for a caller that does wait. */
+  get lastState(): string {
+    return this.#lastState;
+  }
 }
 
 /** How long to wait, and what to say after a timeout. */
@@ -68,11 +108,12 @@ export function createTimeoutError(
   lastState: Text,
   facts: readonly Text[] = [],
 ): TimeoutError {
-  return new TimeoutError((language) => {
+  const outcome: Text = (language) => {
     const format = (text: Text) => formatText(text, language);
     const details = joinFacts(format(lastState), facts.map(format));
-    return `${format(call)} timed out after ${language.formatDuration(timeout)}: ${details}`;
-  });
+    return `timed out after ${language.formatDuration(timeout)}: ${details}`;
+  };
+  return new TimeoutError({ call, outcome, lastState });
 }
 
 /** Semicolons separate the facts, except those from `onOwnLine`. */

@@ -2,7 +2,9 @@
  * The matchers for Jest and Vitest. Each one calls a helper of the broker, and converts its error
  * to a failed assertion. They also notice a missing `await`, with which a test would always pass.
  */
+
 import { inspect } from 'node:util';
+import { formatText } from '../../base/language';
 import type {
   ExpectOptions,
   Message,
@@ -10,6 +12,7 @@ import type {
   MessagesOptions,
   TestHelpers,
 } from '../../index';
+import type { TimeoutError } from '../helpers/wait';
 
 type Decoding = NonNullable<MessagesOptions['as']>;
 type Where<As extends Decoding> = MessagePattern | ((message: Message<As>) => unknown);
@@ -208,12 +211,12 @@ async function runMatcher(
 }
 
 /** Returns undefined for any other error, such as that for an invalid option. */
-function describeFailedAssertion({ name, message }: Error): string | undefined {
+function describeFailedAssertion(error: Error): string | undefined {
   // The helpers are bundled separately, so their error classes are recognized by name.
-  if (name === 'WrongCountError') return message;
-  if (name !== 'TimeoutError') return undefined;
-  // Without the prefix, "timed out" begins the sentence.
-  return message.replace(HELPER_PREFIX, '').replace(/^ timed/, 'Timed');
+  if (error.name === 'WrongCountError') return error.message;
+  if (error.name !== 'TimeoutError') return undefined;
+  const outcome = formatText((error as TimeoutError).parts.outcome);
+  return outcome.charAt(0).toUpperCase() + outcome.slice(1);
 }
 
 /** Makes an error name the matcher that the user has called, instead of the helper. */

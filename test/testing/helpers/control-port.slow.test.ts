@@ -198,10 +198,27 @@ test.each([
   ['/produce', { topic: 'a', messages: [{ key: 'a' }] }, 400, 'value must be'],
   ['/produce', Buffer.from('{"topic": "ä"}', 'latin1'), 400, 'not UTF-8'],
   ['/kill', { node: 7 }, 400, 'no node 7'],
-  ['/messages', { topic: 'missing' }, 409, 'does not exist'],
-  ['/waitForMessages', { topic: 'guarded', count: 2, timeout: 0 }, 504, '0 of 2 messages'],
 ])('%s with %j gets %d and an explanation', async (path, body, status, text) => {
   expect(await send(path, body)).toEqual([status, { error: expect.stringContaining(text) }]);
+});
+
+test('an error about a state has the parts of its message as fields', async () => {
+  expect(await send('/messages', { topic: 'missing' })).toEqual([
+    409,
+    {
+      error: expect.stringMatching(/does not exist.*\n/),
+      lastState: expect.stringMatching(/^.*does not exist.*$/),
+    },
+  ]);
+  expect(await send('/waitForMessages', { topic: 'guarded', count: 2, timeout: 0 })).toEqual([
+    504,
+    {
+      error: expect.stringMatching(/^waitForMessages\('guarded', 2\) timed out after 0 ms: /),
+      call: "waitForMessages('guarded', 2)",
+      outcome: expect.stringMatching(/^timed out after 0 ms: .*0 of 2 messages/),
+      lastState: expect.stringContaining('0 of 2 messages'),
+    },
+  ]);
 });
 
 test('only POST is allowed', async () => {

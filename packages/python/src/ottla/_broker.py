@@ -642,7 +642,10 @@ class Broker:
             raise NotRunningError(exit_reason or problem) from None
         if response.status != 200:
             problem = str(payload.get("error", payload))
-            raise _ERRORS.get(response.status, OttlaError)(problem)
+            failure = _ERRORS.get(response.status, OttlaError)(problem)
+            if isinstance(failure, WaitTimeoutError):
+                failure._outcome = payload.get("outcome", problem)
+            raise failure
         return payload
 
 
@@ -744,7 +747,7 @@ def _timing_out_as(call: str) -> Iterator[None]:
     try:
         yield
     except WaitTimeoutError as error:
-        error.args = (call + str(error).partition(")")[2],)
+        error.args = (f"{call} {error._outcome}",)
         raise
 
 

@@ -16,6 +16,9 @@ class FailedError(OttlaError, AssertionError):
 class WaitTimeoutError(FailedError, TimeoutError):
     """A wait has timed out. The message describes the last state."""
 
+    _outcome = "timed out"
+    """The broker's message without the name of the call."""
+
 
 class NotRunningError(OttlaError):
     """The broker could not start, has exited, or does not respond."""
