@@ -15,7 +15,7 @@ export interface ObservedRequest {
   readonly apiVersion: number;
   readonly body: unknown;
   readonly sizeInBytes: number;
-  readonly receivedAtMs: number;
+  readonly receivedAtMs: MonotonicMs;
 }
 
 /** `SessionObserver` adds the ACL denials and rejected connections that a session reports. */

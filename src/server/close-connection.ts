@@ -1,6 +1,9 @@
 /** How a handler closes the connection of its client. */
 import type { LogFields } from '../platform/platform';
 
+/** `unacknowledged` means that a Produce with `acks=0` has failed, which gets no response. */
+export type CloseKind = 'closed' | 'unacknowledged';
+
 /**
  * Closes the client's connection and logs why, with the `fields`. For requests that cannot get an
  * error response. With a `cause` it is logged as an error.
@@ -8,9 +11,14 @@ import type { LogFields } from '../platform/platform';
 export class CloseConnection extends Error {
   override readonly name = 'CloseConnection';
   readonly fields: LogFields;
+  readonly kind: CloseKind;
 
-  constructor(reason: string, options: { cause?: unknown; fields?: LogFields } = {}) {
+  constructor(
+    reason: string,
+    options: { cause?: unknown; fields?: LogFields; kind?: CloseKind } = {},
+  ) {
     super(reason, 'cause' in options ? { cause: options.cause } : {});
     this.fields = options.fields ?? {};
+    this.kind = options.kind ?? 'closed';
   }
 }

@@ -1,4 +1,5 @@
 /** What handlers know about a client's connection. There is one session per connection. */
+
 import { type NodeId, type Offset, SCHEMAS_TOPIC } from '../base/ids';
 import { type Broker, type Controller, endpointOf } from '../metadata/image/brokers';
 import type { LogId } from '../platform/platform';
@@ -14,6 +15,7 @@ import {
 } from '../security/authorizer/operations';
 import { ANONYMOUS, type Principal } from '../security/principal';
 import type { Address, SecurityProtocol } from '../settings/listeners';
+import type { CloseKind } from './close-connection';
 import type { SaslAuthenticator } from './connection/sasl-authenticator';
 
 /** The address at which one client reaches this broker. */
@@ -23,7 +25,7 @@ export interface OwnAddress extends Address {
 
 /** Why a client was rejected. It must not contain a password. */
 export interface ClientRejection {
-  readonly kind: 'login' | 'handshake' | 'closed';
+  readonly kind: 'login' | 'handshake' | CloseKind;
   readonly reason: string;
   readonly user?: string | undefined;
   readonly fix?: string | undefined;

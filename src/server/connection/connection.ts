@@ -20,7 +20,7 @@ import { MalformedFrameError } from '../../protocol/errors';
 import { FrameAssembler, type SharedBuffer } from '../../protocol/frame-assembler';
 import { handshakeFailure, tlsMisuse } from '../../security/tls/handshake-failure';
 import type { ListenerTls } from '../../security/tls/listener-tls';
-import { CloseConnection } from '../close-connection';
+import { CloseConnection, type CloseKind } from '../close-connection';
 import type { Dispatcher } from '../dispatch';
 import type { Session } from '../session';
 import type { InFlightRequest, RequestConnection } from './in-flight-request';
@@ -249,7 +249,7 @@ export class Connection implements LinkOwner, RequestConnection, BatchedConnecti
   }
 
   /** Closes the connection and logs the reason. */
-  closeWithReason(reason: string, fields: LogFields = {}): void {
+  closeWithReason(reason: string, fields: LogFields = {}, kind: CloseKind = 'closed'): void {
     if (this.#isClosed) return;
     const { logFields, listener } = this.session;
     const allFields = { ...logFields, reason, ...fields };
@@ -257,8 +257,7 @@ export class Connection implements LinkOwner, RequestConnection, BatchedConnecti
     const logKey = `${listener} ${reason.replace(/-?\d+/g, '')}`;
     this.dependencies.logger.warnOncePerMinute('connection closed', allFields, logKey);
     const fix = typeof fields.fix === 'string' ? fields.fix : undefined;
-    const kind = this.#isHandshaking ? 'handshake' : 'closed';
-    this.session.reportRejection({ kind, reason, fix });
+    this.session.reportRejection({ kind: this.#isHandshaking ? 'handshake' : kind, reason, fix });
     this.destroy();
   }
 
@@ -482,7 +481,8 @@ export class Connection implements LinkOwner, RequestConnection, BatchedConnecti
         ? 'use the APIs in docs/reference/apis.md'
         : this.#howToConnect();
       const fields = { fix: `${first}, and at most ${setting} per request` };
-      this.closeWithReason(error.message, 'fields' in error ? error.fields : fields);
+      if ('fields' in error) this.closeWithReason(error.message, error.fields, error.kind);
+      else this.closeWithReason(error.message, fields);
       return;
     }
     const reason = isExpected ? error.message : 'the response could not be encoded';

@@ -2,8 +2,10 @@
  * Records which address each bootstrapping client was given, and from which hosts clients got past
  * bootstrapping. A client that cannot reach the advertised address gets no error from any broker.
  */
+
 import { BoundedMap } from '../../base/bounded-map';
 import type { NodeId } from '../../base/ids';
+import type { MonotonicMs } from '../../base/times';
 import type { ResponseDraft } from '../../protocol/api';
 import type { FindCoordinator } from '../../protocol/apis/find-coordinator';
 import type { Metadata } from '../../protocol/apis/metadata';
@@ -31,8 +33,11 @@ interface Destination {
  * listener together with the host of a client, as `LISTENER host`.
  */
 export class AdvertisedAddressLog {
-  /** The addresses that clients were directed to, with monotonic times. */
-  readonly entries = new IncidentLog<Omit<AdvertisedAddress, keyof Occurrences | 'isOpen'>>();
+  /** The addresses that clients were directed to. */
+  readonly entries = new IncidentLog<
+    Omit<AdvertisedAddress, keyof Occurrences | 'isOpen'>,
+    MonotonicMs
+  >();
   /** The origins of closed connections that got past bootstrapping, oldest first. */
   readonly #closedOrigins = new BoundedMap<string, true>(MAX_ORIGINS);
 
@@ -51,7 +56,11 @@ export class AdvertisedAddressLog {
   }
 
   /** Records the address in a response. The connection must still be bootstrapping. */
-  onResponse({ handler, session, body }: ObservedRequest, response: unknown, nowMs: number): void {
+  onResponse(
+    { handler, session, body }: ObservedRequest,
+    response: unknown,
+    nowMs: MonotonicMs,
+  ): void {
     const { local, listener, authenticator } = session;
     if (local === undefined || authenticator?.hasAuthenticated === false) return;
     if (response === undefined || response instanceof EncodedResponse) return;

@@ -2,7 +2,9 @@
  * Records who committed the offsets of each group, and when. The coordinator stores only the latest
  * offset, but `explain` also needs the member that committed it and the offset before that.
  */
+
 import type { Offset } from '../../base/ids';
+import type { MonotonicMs } from '../../base/times';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { ResponseDraft } from '../../protocol/api';
 import type { DeleteGroups } from '../../protocol/apis/delete-groups';
@@ -55,8 +57,8 @@ interface PartitionCommits {
 
 /** What is known about the commits of one group. Only `CommitHistory` changes these fields. */
 class GroupCommits {
-  /** The monotonic time of the latest commit. Null if this broker has seen none. */
-  lastCommitMs: number | null = null;
+  /** The time of the latest commit. Null if this broker has seen none. */
+  lastCommitMs: MonotonicMs | null = null;
   lastClientId = '';
   /** False if the latest commit came from a tool, or from a consumer that uses `assign()`. */
   isByMember = false;
@@ -78,8 +80,8 @@ export class CommitHistory {
     return this.#groups.get(groupId);
   }
 
-  /** Records the offsets of a request that has succeeded. `nowMs` is monotonic. */
-  onSuccess(request: ObservedRequest, response: unknown, nowMs: number): void {
+  /** Records the offsets of a request that has succeeded. */
+  onSuccess(request: ObservedRequest, response: unknown, nowMs: MonotonicMs): void {
     const { name } = request.handler.api;
     if (name === 'OffsetCommit' || name === 'TxnOffsetCommit') this.#onCommit(request, nowMs);
     if (name === 'OffsetFetch' && response !== undefined) {
@@ -94,7 +96,7 @@ export class CommitHistory {
     }
   }
 
-  #onCommit({ body, session }: ObservedRequest, nowMs: number): void {
+  #onCommit({ body, session }: ObservedRequest, nowMs: MonotonicMs): void {
     const { groupId, memberId: fullMemberId, topics } = body as CommitRequest;
     const group = this.#getOrCreateGroup(groupId);
     const memberId = shorten(fullMemberId);

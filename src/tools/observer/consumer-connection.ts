@@ -1,11 +1,12 @@
 /**
  * What one connection has done as a consumer: its group membership, its fetches and its failed
- * lookups. `ConsumerTracker` updates this state, and `explain` and the test helpers read it. All
- * times are monotonic.
+ * lookups. `ConsumerTracker` updates this state, and `explain` and the test helpers read it.
  */
+
 import type { TopicPartition } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import { sumBy } from '../../base/sum';
+import { after, type MonotonicMs, monotonicMs } from '../../base/times';
 import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import { Errors } from '../../protocol/errors';
@@ -144,9 +145,9 @@ class FetchState {
   maxWaitMs = 0;
   isReadCommitted = false;
   /** The time of the latest response. It starts at 0, which is before any request. */
-  respondedMs = 0;
+  respondedMs = monotonicMs(0);
   /** Null if no response has been throttled. */
-  throttledUntilMs: number | null = null;
+  throttledUntilMs: MonotonicMs | null = null;
   /** Whether any partition has had an error. Until then, the tracker skips empty partitions. */
   hasSeenError = false;
 
@@ -159,10 +160,10 @@ class FetchState {
     this.isReadCommitted = request.isolationLevel === READ_COMMITTED;
   }
 
-  onResponse(throttleTimeMs: number | undefined, nowMs: number): void {
+  onResponse(throttleTimeMs: number | undefined, nowMs: MonotonicMs): void {
     this.isWaiting = false;
     this.respondedMs = nowMs;
-    if (throttleTimeMs) this.throttledUntilMs = nowMs + throttleTimeMs;
+    if (throttleTimeMs) this.throttledUntilMs = after(nowMs, throttleTimeMs);
   }
 
   onClosed(): void {
@@ -182,7 +183,7 @@ export class ConsumerConnection {
   /** False if a limit has kept partitions out of `topics`. It then gets no more until `reset`. */
   isComplete = true;
   /** Null while the connection is open. */
-  closedMs: number | null = null;
+  closedMs: MonotonicMs | null = null;
   /** The topics in the latest Metadata request or subscription that failed for some topic. */
   failedLookup: FailedLookup | undefined;
   /** It requested the committed offset of this partition, which does not exist. */
@@ -195,7 +196,7 @@ export class ConsumerConnection {
   constructor(
     readonly clientId: string,
     readonly client: AclClient,
-    readonly openedMs: number,
+    readonly openedMs: MonotonicMs,
   ) {}
 
   get isOpen(): boolean {
@@ -228,7 +229,7 @@ export class ConsumerConnection {
     }
   }
 
-  close(nowMs: number): void {
+  close(nowMs: MonotonicMs): void {
     invariant(this.isOpen, 'a connection closes only once');
     this.closedMs = nowMs;
     this.fetches.onClosed();

@@ -3,8 +3,10 @@
  * gets nothing. It is always on: a Fetch costs at most two lookups for each partition, and normally
  * allocates nothing. `queries/consumers.ts` reports the state, and `group-reads.ts` builds on it.
  */
+
 import { MAX_TOPIC_LENGTH } from '../../base/ids';
 import { int64ToNumber } from '../../base/int64';
+import type { MonotonicMs } from '../../base/times';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Clock } from '../../platform/platform';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
@@ -148,7 +150,7 @@ export class ConsumerTracker {
   }
 
   /** Records a response. Pass the one that the client gets, after faults and quotas. */
-  onResponse(request: ObservedRequest, response: unknown, nowMs: number): void {
+  onResponse(request: ObservedRequest, response: unknown, nowMs: MonotonicMs): void {
     const { name } = request.handler.api;
     if (response === undefined || response instanceof EncodedResponse) return;
     // These two responses can start the tracking of a connection. All others only update it.
@@ -266,7 +268,7 @@ export class ConsumerTracker {
   #onFetchResponse(
     { fetches, topics }: ConsumerConnection,
     response: ResponseDraft<typeof Fetch>,
-    nowMs: number,
+    nowMs: MonotonicMs,
   ): void {
     fetches.onResponse(response.throttleTimeMs, nowMs);
     let partitionBudget = MAX_FETCHED_PARTITIONS;
@@ -355,7 +357,7 @@ export class ConsumerTracker {
   #onOffsetFetch(
     consumer: ConsumerConnection,
     response: ResponseDraft<typeof OffsetFetch>,
-    nowMs: number,
+    nowMs: MonotonicMs,
   ): void {
     const image = this.getImage();
     for (const responseTopic of getOffsetFetchTopics(response)) {

@@ -2,6 +2,7 @@
  * Records the error codes that producers and consumers get, which members leave their groups, and
  * whether they have recovered since. Most successful requests cost only a lookup or two.
  */
+import type { MonotonicMs } from '../../base/times';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
@@ -94,15 +95,15 @@ interface FailedRequest {
 }
 
 interface LastJoin {
-  readonly joinedMs: number;
+  readonly joinedMs: MonotonicMs;
   /** The member's `max.poll.interval.ms`. It is not positive if the request had none. */
   readonly pollIntervalMs: number;
 }
 
-/** The recent errors of clients and departures of members on one node. All times are monotonic. */
+/** The recent errors of clients and departures of members on one node. */
 export class FailureLog {
-  readonly errors = new IncidentLog<StoredIncident<Failure>>();
-  readonly departures = new IncidentLog<StoredIncident<Departure>>();
+  readonly errors = new IncidentLog<StoredIncident<Failure>, MonotonicMs>();
+  readonly departures = new IncidentLog<StoredIncident<Departure>, MonotonicMs>();
   readonly #entriesBySession = new Map<Session, Set<TrackedEntry>>();
   readonly #lastJoins = new WeakMap<Session, LastJoin>();
   readonly #rateLimit = new IncidentRateLimit(MAX_ENTRIES_PER_MS);
@@ -119,7 +120,7 @@ export class FailureLog {
     request: ObservedRequest,
     result: unknown,
     error: FirstError | undefined,
-    nowMs: number,
+    nowMs: MonotonicMs,
   ): void {
     if (error !== undefined) {
       this.#onError(request, result, error, nowMs);
@@ -141,7 +142,7 @@ export class FailureLog {
   }
 
   /** Records an error of an authenticated client, unless errors arrive too fast. */
-  add(session: Session, request: FailedRequest, nowMs: number): void {
+  add(session: Session, request: FailedRequest, nowMs: MonotonicMs): void {
     const isAdmitted = this.#tryAdmit(session, nowMs);
     if (!isAdmitted) return;
 
@@ -189,7 +190,7 @@ export class FailureLog {
     this.#entriesBySession.clear();
   }
 
-  #onError(request: ObservedRequest, result: unknown, error: FirstError, nowMs: number): void {
+  #onError(request: ObservedRequest, result: unknown, error: FirstError, nowMs: MonotonicMs): void {
     const api = request.handler.api.name;
     if (!TRACKED_APIS.has(api) || REBALANCE_ERRORS.includes(error.code)) return;
     if (api === 'Fetch' && isFromFollower(request.body as RequestOf<typeof Fetch>)) return;
@@ -200,7 +201,7 @@ export class FailureLog {
     this.add(request.session, { api, code: error.code, topic, body, errorMessage }, nowMs);
   }
 
-  #trackMembership(session: Session, api: string, body: MemberFields, nowMs: number): void {
+  #trackMembership(session: Session, api: string, body: MemberFields, nowMs: MonotonicMs): void {
     if (api === 'JoinGroup' || isJoinEpoch(body.memberEpoch)) {
       // Consumers send `max.poll.interval.ms` as their rebalance timeout.
       this.#lastJoins.set(session, {
@@ -212,7 +213,7 @@ export class FailureLog {
     }
   }
 
-  #addDeparture(session: Session, api: string, body: MemberFields, nowMs: number): void {
+  #addDeparture(session: Session, api: string, body: MemberFields, nowMs: MonotonicMs): void {
     const isAdmitted = this.#tryAdmit(session, nowMs);
     if (!isAdmitted) return;
 
@@ -232,7 +233,7 @@ export class FailureLog {
   }
 
   /** Returns whether to record an incident of this session, and counts it for the rate limit. */
-  #tryAdmit(session: Session, nowMs: number): boolean {
+  #tryAdmit(session: Session, nowMs: MonotonicMs): boolean {
     if (session.listenerType !== 'broker' || session.local === undefined) return false;
     // Unauthenticated clients must not use memory.
     if (session.authenticator?.hasAuthenticated === false) return false;
@@ -261,8 +262,10 @@ export class FailureLog {
   }
 }
 
-const hasPollIntervalElapsed = ({ joinedMs, pollIntervalMs }: LastJoin, nowMs: number): boolean =>
-  pollIntervalMs > 0 && nowMs - joinedMs >= POLL_TIMEOUT_RATIO * pollIntervalMs;
+const hasPollIntervalElapsed = (
+  { joinedMs, pollIntervalMs }: LastJoin,
+  nowMs: MonotonicMs,
+): boolean => pollIntervalMs > 0 && nowMs - joinedMs >= POLL_TIMEOUT_RATIO * pollIntervalMs;
 
 const shortenOrNull = (text: string | null | undefined): string | null =>
   text ? shorten(text) : null;

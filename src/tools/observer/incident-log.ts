@@ -2,7 +2,9 @@
  * A bounded log of incidents, such as ACL denials or rejected connections. Any client can cause
  * incidents, so this file also has the limits on their size and their rate.
  */
+
 import { invariant } from '../../base/invariant';
+import type { MonotonicMs, WallMs } from '../../base/times';
 import { truncate } from '../../protocol/truncate';
 import type { AclOperation } from '../../security/authorizer/operations';
 import { formatPrincipal } from '../../security/principal';
@@ -24,22 +26,22 @@ const MAX_INCIDENTS_PER_SOURCE = 100;
 const MAX_TEXT_BYTES = 300;
 
 /** An incident with the number and the times of its occurrences. */
-type Counted<Incident> = Incident & Repetitions;
+type Counted<Incident, Time extends number> = Incident & Repetitions<Time>;
 
-interface Entry<Incident> {
+interface Entry<Incident, Time extends number> {
   readonly source: string;
-  readonly incident: Counted<Incident>;
+  readonly incident: Counted<Incident, Time>;
 }
 
 /** Keeps the most recent incidents. Equal incidents share one entry, which counts them. */
-export class IncidentLog<Incident extends object> {
+export class IncidentLog<Incident extends object, Time extends MonotonicMs | WallMs> {
   /** The key is the JSON of the incident. The least recent incident comes first. */
-  readonly #entries = new Map<string, Entry<Incident>>();
+  readonly #entries = new Map<string, Entry<Incident, Time>>();
   /** The keys of each source, in the same order as `#entries`. */
   readonly #keysBySource = new Map<string, Set<string>>();
 
   /** Returns the incidents, the latest first. */
-  list(): Counted<Incident>[] {
+  list(): Counted<Incident, Time>[] {
     return Array.from(this.#entries.values(), ({ incident }) => incident).reverse();
   }
 
@@ -48,7 +50,7 @@ export class IncidentLog<Incident extends object> {
    * the same for equal incidents. The caller must `shorten` the strings in `incident`, and always
    * list its fields in the same order, because incidents are compared as JSON.
    */
-  add(source: string, incident: Incident, nowMs: number): Counted<Incident> {
+  add(source: string, incident: Incident, nowMs: Time): Counted<Incident, Time> {
     const key = JSON.stringify(incident);
     const entry = this.#entries.get(key) ?? {
       source,

@@ -5,8 +5,10 @@
  *
  * The request log, the commit history and the queries load on first use, to keep start-up fast.
  */
+
 import { BoundedMap } from '../../base/bounded-map';
 import { invariant } from '../../base/invariant';
+import type { MonotonicMs, WallMs } from '../../base/times';
 import type { ObservedNode } from '../../broker/node';
 import type { ResponseDraft } from '../../protocol/api';
 import type { DeleteGroups } from '../../protocol/apis/delete-groups';
@@ -54,14 +56,13 @@ export function getObserver({ observer }: { observer: ClientObserver | undefined
 
 /** Owns all that one node knows about its clients. `ClientObserver` documents the events. */
 export class Observer implements ClientObserver {
-  /** The open connections, including those of consoles, and the wall time when each opened. */
-  readonly sessions = new Map<Session, number>();
+  /** The open connections, including those of consoles, and when each opened. */
+  readonly sessions = new Map<Session, WallMs>();
   readonly consumers: ConsumerTracker;
   readonly failures: FailureLog;
   readonly addresses: AdvertisedAddressLog;
-  /** Denials and rejections have wall times. The failures and addresses have monotonic times. */
-  readonly denials = new IncidentLog<DeniedOperation>();
-  readonly rejections = new IncidentLog<RejectedClient>();
+  readonly denials = new IncidentLog<DeniedOperation, WallMs>();
+  readonly rejections = new IncidentLog<RejectedClient, WallMs>();
   /** The latest write to each topic, by topic name. */
   readonly writes = new Map<string, LastWrite>();
   /** The topics that were most recently auto-created, with the id of the client that asked. */
@@ -137,7 +138,7 @@ export class Observer implements ClientObserver {
     sent: unknown,
     sentBytes: number,
     error: FirstError | undefined,
-    nowMs: number,
+    nowMs: MonotonicMs,
   ): void {
     const { name } = request.handler.api;
     // Produce says nothing about consumers, so the hottest path skips the tracker's lookup.
@@ -166,7 +167,7 @@ export class Observer implements ClientObserver {
       this.writes.set(topic, lastWrite);
     }
     // This client appended last, but its request may have waited, and the time must not go back.
-    lastWrite.lastMs = Math.max(lastWrite.lastMs, receivedAtMs);
+    if (receivedAtMs > lastWrite.lastMs) lastWrite.lastMs = receivedAtMs;
     lastWrite.lastClientId = session.clientId;
     this.failures.onSuccess(session, 'Produce', topic);
   }

@@ -1,10 +1,12 @@
 /**
  * Tracks how one connection reads one partition: which offsets it has looked up, fetched and
  * received. `ConsumerTracker` updates this state for each partition of every Fetch, so the updates
- * normally allocate nothing. All times are monotonic.
+ * normally allocate nothing.
  */
+
 import type { Offset } from '../../base/ids';
 import { invariant } from '../../base/invariant';
+import type { MonotonicMs } from '../../base/times';
 import { Errors } from '../../protocol/errors';
 import type { FetchTrace } from './reports/consumer-traces';
 
@@ -32,7 +34,7 @@ export class FetchPosition {
   /** The offset of the latest Fetch beyond the received records, as after a seek. */
   seekOffset: Offset | null = null;
   /** When a Fetch last named the partition, or removed it from the fetch session. */
-  lastFetchMs: number;
+  lastFetchMs: MonotonicMs;
   /**
    * The high watermark in the latest response with records. This is only an upper bound of what was
    * received, so a forward seek that stays below it goes unnoticed.
@@ -48,7 +50,7 @@ export class FetchPosition {
   constructor(
     /** The offset of the latest Fetch. */
     public offset: Offset,
-    readonly firstFetchMs: number,
+    readonly firstFetchMs: MonotonicMs,
     /** The number of the fetch session that has the partition. Each full Fetch starts one. */
     public generation: number,
   ) {
@@ -57,7 +59,7 @@ export class FetchPosition {
   }
 
   /** Records a further Fetch that names the partition. */
-  moveTo(offset: Offset, nowMs: number, generation: number): void {
+  moveTo(offset: Offset, nowMs: MonotonicMs, generation: number): void {
     // A client can send -1 before it has a position.
     const hadNoPosition = this.firstOffset === NO_OFFSET;
     if (hadNoPosition || this.#isOutOfRange || offset < this.offset) {
@@ -72,7 +74,7 @@ export class FetchPosition {
   }
 
   /** Records that an incremental Fetch has dropped the partition from its session (KIP-227). */
-  removeFromSession(nowMs: number): void {
+  removeFromSession(nowMs: MonotonicMs): void {
     this.generation = NO_GENERATION;
     this.lastFetchMs = nowMs;
   }
@@ -105,7 +107,7 @@ export class FetchPosition {
 /** The results of OffsetFetch and ListOffsets. Each field changes at most once. */
 class OffsetLookups {
   /** When a member first requested the committed offset. */
-  requestedMs: number | null = null;
+  requestedMs: MonotonicMs | null = null;
   /** Whether a response said that the group has no committed offset. */
   hadNoOffset = false;
   /** The result of the first ListOffsets for the end of the log. */
@@ -139,7 +141,7 @@ export class PartitionProgress {
   }
 
   /** Records the result of an OffsetFetch. `offset` is negative if the group has none. */
-  onCommittedOffset(offset: Offset, nowMs: number): void {
+  onCommittedOffset(offset: Offset, nowMs: MonotonicMs): void {
     this.lookups.requestedMs ??= nowMs;
     if (offset < 0) this.lookups.hadNoOffset = true;
     else this.lookups.firstOffset ??= offset;
@@ -156,7 +158,7 @@ export class PartitionProgress {
     if (this.#state === 'unknown') this.#state = 'positioned';
   }
 
-  onFetch(offset: Offset, nowMs: number, generation: number): void {
+  onFetch(offset: Offset, nowMs: MonotonicMs, generation: number): void {
     if (typeof this.#state === 'string') this.#state = new FetchPosition(offset, nowMs, generation);
     else this.#state.moveTo(offset, nowMs, generation);
   }

@@ -2,6 +2,8 @@
  * The latest requests of each connection, for the console. It keeps names and numbers, never the
  * content of a request. A node loads this file only when it has a console, or a query needs it.
  */
+import type { MonotonicMs, WallMs } from '../../base/times';
+import * as times from '../../base/times';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Clock } from '../../platform/platform';
 import type { AnyApi, RequestOf, ResponseDraft } from '../../protocol/api';
@@ -21,6 +23,7 @@ import * as requestNames from './request-names';
 
 // In the lazily loaded part of the bundle, each use of a named import would call a getter. These
 // functions run for every request, so they are read only once.
+const { wallMs } = times;
 const { shorten } = incidents;
 const { getRequestGroups, resolveTopicName, getRequestTopics } = requestNames;
 
@@ -37,6 +40,7 @@ const MAX_TOPICS_PER_ENTRY = 3;
  * clock is read again after the process has paused.
  */
 const MAX_WALL_AGE_MS = 100;
+const NEVER = times.monotonicMs(-Infinity);
 
 const isHeartbeat = ({ name }: AnyApi): boolean =>
   name === 'Heartbeat' ||
@@ -86,12 +90,11 @@ class ConnectionLog {
   records = 0;
   batchesWithoutProducerId = 0;
   acks: number | null = null;
-  lastRequestMs: number | null = null;
+  lastRequestMs: WallMs | null = null;
   closeReason: string | null = null;
-  /** The monotonic time at which the latest series of transient errors began. */
-  #firstRetryMs = -Infinity;
-  /** The monotonic time of the latest transient error. */
-  #lastRetryMs = -Infinity;
+  /** When the latest series of transient errors began. */
+  #firstRetryMs = NEVER;
+  #lastRetryMs = NEVER;
   /** A ring buffer: the next request replaces the one at `#nextIndex`. */
   readonly recent: LoggedRequest[] = [];
   #nextIndex = 0;
@@ -105,7 +108,7 @@ class ConnectionLog {
   lastTopics: readonly string[] = [];
 
   constructor(
-    readonly openedMs: number,
+    readonly openedMs: WallMs,
     /** False if the connection keeps only its totals. */
     readonly isDetailed: boolean,
   ) {}
@@ -124,7 +127,7 @@ class ConnectionLog {
   }
 
   /** Records a transient error, and returns for how many milliseconds such errors have lasted. */
-  addRetry(nowMs: number): number {
+  addRetry(nowMs: MonotonicMs): number {
     if (nowMs - this.#lastRetryMs > MAX_RETRY_MS) this.#firstRetryMs = nowMs;
     this.#lastRetryMs = nowMs;
     return nowMs - this.#firstRetryMs;
@@ -160,8 +163,8 @@ export interface LoggedConnection {
 
 /** Logs the requests of all open connections, and keeps the logs of recently closed ones. */
 export class RequestLog {
-  /** The wall time at which logging started. */
-  readonly sinceMs: number;
+  /** When logging started. */
+  readonly sinceMs: WallMs;
   readonly #open = new Map<Session, ConnectionLog>();
   readonly #closed: LoggedConnection[] = [];
   readonly #closedWithProblem: LoggedConnection[] = [];
@@ -169,9 +172,9 @@ export class RequestLog {
   #detailedCount = 0;
   /** Numbers the logged requests. An entry's `id` is the number of its first request. */
   #nextSequence = 0;
-  #cachedWallMs = 0;
-  /** The monotonic time at which `#cachedWallMs` was read. */
-  #wallReadAtMs = -Infinity;
+  #cachedWallMs = wallMs(0);
+  /** When `#cachedWallMs` was read. */
+  #wallReadAtMs = NEVER;
 
   constructor(
     private readonly clock: Pick<Clock, 'wallMs'>,
@@ -190,7 +193,7 @@ export class RequestLog {
     }
   }
 
-  onOpened(session: Session, openedMs: number): void {
+  onOpened(session: Session, openedMs: WallMs): void {
     const isDetailed = this.#detailedCount < MAX_DETAILED_CONNECTIONS;
     if (isDetailed) this.#detailedCount += 1;
     this.#open.set(session, new ConnectionLog(openedMs, isDetailed));
@@ -229,7 +232,7 @@ export class RequestLog {
     request: ObservedRequest,
     response: unknown,
     responseBytes: number,
-    monotonicMs: number,
+    monotonicMs: MonotonicMs,
     error: FirstError | undefined,
   ): void {
     const log = this.#open.get(request.session);
@@ -258,16 +261,21 @@ export class RequestLog {
   }
 
   /** Reading the wall clock is slow, so this adds the elapsed time to a cached reading. */
-  #readWallMs(monotonicMs: number): number {
+  #readWallMs(monotonicMs: MonotonicMs): WallMs {
     if (monotonicMs - this.#wallReadAtMs > MAX_WALL_AGE_MS) {
       this.#cachedWallMs = this.clock.wallMs();
       this.#wallReadAtMs = monotonicMs;
     }
-    return this.#cachedWallMs + (monotonicMs - this.#wallReadAtMs);
+    return wallMs(this.#cachedWallMs + (monotonicMs - this.#wallReadAtMs));
   }
 
   /** Records a transient error as a retry. Returns whether the error counts as a failure. */
-  #trackError(log: ConnectionLog, request: ObservedRequest, code: number, nowMs: number): boolean {
+  #trackError(
+    log: ConnectionLog,
+    request: ObservedRequest,
+    code: number,
+    nowMs: MonotonicMs,
+  ): boolean {
     const { name } = request.handler.api;
     if (EXPECTED_ERRORS.has(code) || FALLBACK_ERRORS[name] === code) return false;
     const isCreatingTopic =
@@ -291,7 +299,7 @@ export class RequestLog {
     response: unknown,
     error: FirstError | undefined,
     isFailure: boolean,
-    nowMs: number,
+    nowMs: WallMs,
   ): LoggedRequest {
     const fetchTopics =
       error === undefined ? findActiveFetchTopics(api, body, response) : undefined;
@@ -388,7 +396,7 @@ function filterTopicsWithRecords(response: unknown): readonly FetchedTopic[] {
 function summarizeConnection(
   session: Session,
   log: ConnectionLog,
-  closedMs: number | null,
+  closedMs: WallMs | null,
 ): ConnectionSummary {
   const { clientSoftwareName: name, clientSoftwareVersion: version, authenticator } = session;
   const isLoggedIn = authenticator?.hasAuthenticated ?? true;

@@ -1,4 +1,4 @@
-import type { WallMs } from '../../../src/base/times';
+import { monotonicMs, type WallMs, wallMs } from '../../../src/base/times';
 import { MetadataImage } from '../../../src/metadata/image/image';
 import type { AnyApi } from '../../../src/protocol/api';
 import { ApiVersions } from '../../../src/protocol/apis/api-versions';
@@ -60,7 +60,7 @@ describe('the latest requests', () => {
 
   test('count neither normal steps nor brief retries as failures, but persistent retries', () => {
     const log = new RequestLog(
-      { wallMs: () => 0 as WallMs },
+      { wallMs: () => wallMs(0) },
       () => MetadataImage.empty,
       () => true,
     );
@@ -71,10 +71,10 @@ describe('the latest requests', () => {
         principal: ANONYMOUS,
       } as Session;
       const request = { session, clientId: 'c', handler: { api }, apiVersion: 0, body };
-      log.onOpened(session, 0);
+      log.onOpened(session, wallMs(0));
       for (const second of seconds) {
-        const finished = { ...request, sizeInBytes: 0, receivedAtMs: 0 };
-        log.onResponse(finished, {}, 0, 1000 * second, { code, topic: undefined });
+        const finished = { ...request, sizeInBytes: 0, receivedAtMs: monotonicMs(0) };
+        log.onResponse(finished, {}, 0, monotonicMs(1000 * second), { code, topic: undefined });
       }
       return [...log.listConnections()].at(-1)?.summary.errors;
     };
@@ -228,11 +228,13 @@ describe('a query', () => {
 });
 
 test('a flood of incidents evicts only those of its own source, and all have a limit', () => {
-  const incidents = new IncidentLog<{ name: string }>();
-  incidents.add('quiet', { name: 'quiet' }, 0);
-  for (let index = 0; index < 1000; index++) incidents.add('loud', { name: `loud-${index}` }, 1);
+  const incidents = new IncidentLog<{ name: string }, WallMs>();
+  incidents.add('quiet', { name: 'quiet' }, wallMs(0));
+  for (let index = 0; index < 1000; index++)
+    incidents.add('loud', { name: `loud-${index}` }, wallMs(1));
   expect(incidents.list()).toHaveLength(101);
   expect(incidents.list().at(-1)?.name).toBe('quiet');
-  for (let index = 0; index < 1000; index++) incidents.add(`${index}`, { name: `${index}` }, 2);
+  for (let index = 0; index < 1000; index++)
+    incidents.add(`${index}`, { name: `${index}` }, wallMs(2));
   expect(incidents.list()).toHaveLength(500);
 });

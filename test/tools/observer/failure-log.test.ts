@@ -1,3 +1,4 @@
+import { monotonicMs } from '../../../src/base/times';
 import { Errors } from '../../../src/protocol/errors';
 import { ANONYMOUS } from '../../../src/security/principal';
 import type { Session } from '../../../src/server/session';
@@ -24,10 +25,10 @@ test('many errors on one connection do not close a failure that has moved to ano
     ]),
   );
   const failure = { api: 'Produce', code: Errors.UNKNOWN_TOPIC_OR_PARTITION, topic: 'orders' };
-  log.add(first, failure, 0);
-  log.add(second, failure, 0);
+  log.add(first, failure, monotonicMs(0));
+  log.add(second, failure, monotonicMs(0));
   for (let index = 1; index <= 21; index++)
-    log.add(first, { ...failure, topic: `t${index}` }, index);
+    log.add(first, { ...failure, topic: `t${index}` }, monotonicMs(index));
 
   const closed = log.errors.list().filter(({ isOpen }) => !isOpen);
   expect(closed.map(({ topic }) => topic)).toEqual(['t1']);

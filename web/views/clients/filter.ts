@@ -60,8 +60,8 @@ export function findMatches(
   return {
     clients: moveNodeClientsLast(matchingClients),
     denials: matchingDenials,
-    failedLogins: matchingRejections.filter(({ kind }) => kind !== 'closed'),
-    disconnections: matchingRejections.filter(({ kind }) => kind === 'closed'),
+    failedLogins: matchingRejections.filter(isFailedLogin),
+    disconnections: matchingRejections.filter((rejection) => !isFailedLogin(rejection)),
     hasClients: unhiddenClients.length > 0,
     failingClientCount: unhiddenClients.filter(({ errors }) => errors > 0).length,
     nodeClientCount: clients.filter(isNodeClient).length,
@@ -90,3 +90,5 @@ function isNodeClient({ clientId, software }: Client): boolean {
   const reportsOtherSoftware = software.some((name) => !name.startsWith('ottla '));
   return NODE_CLIENT_ID_PREFIX.test(clientId) && !reportsOtherSoftware;
 }
+
+const isFailedLogin = ({ kind }: Rejection): boolean => kind === 'login' || kind === 'handshake';

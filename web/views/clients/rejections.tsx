@@ -11,6 +11,7 @@ const KIND_LABELS: Record<Rejection['kind'], string> = {
   login: 'failed login',
   handshake: 'failed TLS handshake',
   closed: 'closed by the broker',
+  unacknowledged: 'closed by the broker',
 };
 
 /** Lists rejected connections, each with the broker's reason and any fix that it suggests. */

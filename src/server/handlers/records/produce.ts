@@ -518,4 +518,6 @@ function closeOnApiError<T>(run: () => T): T {
 }
 
 const closeConnection = (errors: string): CloseConnection =>
-  new CloseConnection(`a produce request with acks=0 failed (${errors})`);
+  new CloseConnection(`a produce request with acks=0 failed (${errors})`, {
+    kind: 'unacknowledged',
+  });

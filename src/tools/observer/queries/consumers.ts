@@ -2,8 +2,10 @@
  * Handles the query `consumers`, from which `explain` learns what a group's consumers are doing. It
  * turns the live state of `ConsumerTracker` into JSON traces.
  */
+
 import type { TopicPartition } from '../../../base/ids';
 import { nextTurn } from '../../../base/next-turn';
+import type { MonotonicMs } from '../../../base/times';
 import { Errors } from '../../../protocol/errors';
 import { formatPrincipal } from '../../../security/principal';
 import type { Services } from '../../../server/services';
@@ -202,7 +204,7 @@ function findMissingPartition(
 function tracePartitions(
   consumer: ConsumerConnection,
   topic: string,
-  nowMs: number,
+  nowMs: MonotonicMs,
 ): PartitionTrace[] {
   return Array.from(consumer.topics.get(topic) ?? [], ([partition, { lookups, fetch }]) => ({
     topic,
@@ -218,7 +220,7 @@ function tracePartitions(
 function traceFetch(
   { fetches }: ConsumerConnection,
   position: FetchPosition,
-  nowMs: number,
+  nowMs: MonotonicMs,
 ): FetchTrace {
   const { firstOffset, offset, hasReceived, receivedUpTo, redelivery, seekOffset } = position;
   const isInSession = position.generation === fetches.generation;

@@ -2,6 +2,7 @@
  * Handles the query `evidence`. It selects from the observer's logs the errors, writes and commits
  * that may show `explain` why a group gets nothing.
  */
+import type { MonotonicMs, WallMs } from '../../../base/times';
 import { Errors } from '../../../protocol/errors';
 import { parsePrincipal } from '../../../security/principal';
 import type { Services } from '../../../server/services';
@@ -45,8 +46,8 @@ interface Scope extends Visibility {
   readonly isWithoutGroup: boolean;
   readonly topics: ReadonlySet<string>;
   readonly matches: (incident: Pick<Failure, 'topic' | 'group'>) => boolean;
-  /** The monotonic time from which the ages count. */
-  readonly nowMs: number;
+  /** The time from which the ages count. */
+  readonly nowMs: MonotonicMs;
 }
 
 /** Reports the evidence about a group and its topics. It needs Describe on the cluster. */
@@ -125,7 +126,7 @@ function listDepartures({ matches, nowMs }: Scope, { observer }: QueryContext): 
 /** Leaves out the clients that have connected successfully since their rejection. */
 function listRejections({ observer, services }: QueryContext): Evidence['rejections'] {
   // The sessions are in the order in which they opened, so each client's newest one wins.
-  const openedMsByClient = new Map<string, number>();
+  const openedMsByClient = new Map<string, WallMs>();
   for (const [{ listener, clientHost, clientId, isBootstrapping }, openedMs] of observer.sessions) {
     if (isBootstrapping) continue;
     openedMsByClient.set(toClientKey(listener, clientHost, shorten(clientId)), openedMs);
@@ -133,13 +134,11 @@ function listRejections({ observer, services }: QueryContext): Evidence['rejecti
     openedMsByClient.set(toClientKey(listener, clientHost, ''), openedMs);
   }
 
-  // Unlike the other incidents, rejections have wall times.
   const nowMs = services.clock.wallMs();
   return selectRecent(observer.rejections.list(), nowMs).filter((rejection) => {
-    const { listener, host, clientId, reason, lastAgoMs } = rejection;
-    // A producer with acks=0 is already among the failures, together with its topic. Only the
-    // reason, which server/handlers/records/produce.ts writes, identifies its rejection.
-    if (reason.includes('acks=0')) return false;
+    const { listener, host, clientId, kind, lastAgoMs } = rejection;
+    // A producer with acks=0 is already among the failures, together with its topic.
+    if (kind === 'unacknowledged') return false;
     const openedMs = openedMsByClient.get(toClientKey(listener, host, clientId));
     const hasReconnected = openedMs !== undefined && openedMs >= nowMs - lastAgoMs;
     return !hasReconnected;
@@ -212,7 +211,10 @@ function findCommits(
 }
 
 /** Keeps the recent entries, up to the limit, and replaces their times with ages. */
-function selectRecent<Entry extends Repetitions>(entries: readonly Entry[], nowMs: number) {
+function selectRecent<Entry extends Repetitions>(
+  entries: readonly Entry[],
+  nowMs: Entry['lastMs'],
+) {
   return entries
     .filter(({ lastMs }) => nowMs - lastMs < RECENT_MS)
     .slice(0, MAX_ENTRIES)

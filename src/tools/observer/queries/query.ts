@@ -2,6 +2,7 @@
  * The types, argument checks and ACL checks that the query handlers share. Anyone who can connect
  * can send any JSON as a query, so a handler must not trust its arguments.
  */
+import type { MonotonicMs, WallMs } from '../../../base/times';
 import { ApiError, Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
 import { formatPrincipal } from '../../../security/principal';
@@ -15,9 +16,9 @@ import type { DeniedOperation, IncidentLog, RejectedClient } from '../incident-l
 import type { InspectionKind, QueryResult } from '../reports/inspection';
 import type { RequestLog } from '../request-log';
 
-/** When a topic last got records (monotonic time), and from whom. */
+/** When a topic last got records, and from whom. */
 export interface LastWrite {
-  lastMs: number;
+  lastMs: MonotonicMs;
   lastClientId: string;
 }
 
@@ -26,14 +27,14 @@ export type QueryArguments = Readonly<Record<string, unknown>>;
 
 /** The part of `Observer` that queries read. Importing the class itself would create a cycle. */
 export interface ObserverState {
-  /** The open connections, and the wall time when each opened. */
-  readonly sessions: ReadonlyMap<Session, number>;
+  /** The open connections, and when each opened. */
+  readonly sessions: ReadonlyMap<Session, WallMs>;
   readonly consumers: ConsumerTracker;
   readonly failures: FailureLog;
   readonly commits: CommitHistory | undefined;
   readonly addresses: AdvertisedAddressLog;
-  readonly denials: IncidentLog<DeniedOperation>;
-  readonly rejections: IncidentLog<RejectedClient>;
+  readonly denials: IncidentLog<DeniedOperation, WallMs>;
+  readonly rejections: IncidentLog<RejectedClient, WallMs>;
   readonly writes: ReadonlyMap<string, LastWrite>;
   enableRequestLog(): RequestLog;
 }
@@ -110,5 +111,5 @@ export function authorizeClientQuery(session: Session): Visibility {
 }
 
 /** Converts an optional point in time to its age. Both times must come from the same clock. */
-export const toAgeMs = (timeMs: number | null, nowMs: number): number | null =>
+export const toAgeMs = (timeMs: MonotonicMs | null, nowMs: MonotonicMs): number | null =>
   timeMs === null ? null : nowMs - timeMs;

@@ -5,14 +5,11 @@
  */
 import type { OPERATIONS, RESOURCES } from '../../../protocol/acl-codes';
 
-/**
- * How often an event has occurred, and when. The broker's logs update these fields in place. Logs
- * whose reports show only ages may store monotonic times here.
- */
-export interface Repetitions {
+/** How often an event has occurred, and when. The broker's logs update these fields in place. */
+export interface Repetitions<Time extends number = number> {
   count: number;
-  readonly firstMs: number;
-  lastMs: number;
+  readonly firstMs: Time;
+  lastMs: Time;
 }
 
 /** An operation that the ACLs did not allow. */
@@ -39,7 +36,8 @@ export interface Denial extends Readonly<Repetitions> {
 
 /** A failed login, a failed TLS handshake, or a connection that the broker closed. */
 export interface Rejection extends Readonly<Repetitions> {
-  readonly kind: 'login' | 'handshake' | 'closed';
+  /** `unacknowledged` means closed because a Produce with `acks=0` has failed. */
+  readonly kind: 'login' | 'handshake' | 'closed' | 'unacknowledged';
   readonly listener: string;
   readonly host: string;
   readonly clientId: string;
