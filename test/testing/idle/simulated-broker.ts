@@ -39,10 +39,10 @@ export async function start(options: StartClusterOptions = {}) {
 
   const buffers = channelBuffers();
   const timeouts = { connectTimeoutMs: TIME_LIMIT_MS, requestTimeoutMs: TIME_LIMIT_MS };
-  const connect = (clientId = 'shop') =>
+  const connect = (clientId = 'shop', port = FIRST_PORT) =>
     Channel.connect(
       { clock, network, buffers },
-      { host: 'localhost', port: FIRST_PORT, clientId, ...timeouts },
+      { host: 'localhost', port, clientId, ...timeouts },
     );
   const connectConsumer = async (groupId: string, clientId?: string) =>
     scriptedConsumer(await connect(clientId), clock, groupId);

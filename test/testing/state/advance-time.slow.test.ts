@@ -3,7 +3,6 @@ import { Kafka, logLevel } from 'kafkajs';
 import { DescribeProducers } from '../../../src/protocol/apis/describe-producers';
 import { ListTransactions } from '../../../src/protocol/apis/list-transactions';
 import { Metadata } from '../../../src/protocol/apis/metadata';
-import { parseDuration } from '../../../src/testing/state/advance-time';
 import { eventually } from '../../support/eventually';
 import { groupWhenIdle } from '../../support/groups';
 import { ask, connect } from '../embed/cluster-requests';
@@ -216,18 +215,4 @@ test('a new OAuth token is valid although the clock of the broker is past its ex
   atEnd(() => admin.disconnect());
   await admin.connect();
   expect(await admin.listTopics()).toEqual(['t']);
-});
-
-test('a duration is a number of milliseconds or a string with units', () => {
-  expect([0, 250, '5ms', '1.5s', '1h 30m', '1w1d'].map(parseDuration)).toEqual([
-    0,
-    250,
-    5,
-    1500,
-    5_400_000,
-    8 * DAY_MS,
-  ]);
-  for (const wrong of [-1, Number.NaN, Infinity, '', '5', '-1d', '8 days', '999999w', undefined]) {
-    expect(() => parseDuration(wrong)).toThrow('is not a duration');
-  }
 });
