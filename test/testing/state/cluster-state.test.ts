@@ -4,7 +4,7 @@ import { wallMs } from '../../../src/base/times';
 import type { TestableNode } from '../../../src/broker/testable-node';
 import type { MemoryAccount } from '../../../src/platform/disk/memory-account';
 import type { TestCluster } from '../../../src/testing/cluster';
-import { parseDuration } from '../../../src/testing/state/advance-time';
+import { advanceTime, parseDuration } from '../../../src/testing/state/advance-time';
 import { BrokerTime } from '../../../src/testing/state/broker-time';
 import { ClusterState } from '../../../src/testing/state/cluster-state';
 import { changeAll, type StatePart } from '../../../src/testing/state/part';
@@ -387,6 +387,27 @@ describe('advanceTime', () => {
     const misspelled = setUp().state.advanceTime(1, { session: true } as never);
     await expect(misspelled).rejects.toThrow('sessions');
   });
+});
+
+test('time stops at each deadline, and tasks run when all parts have advanced', async () => {
+  const events: string[] = [];
+  const partWith = (name: string, deadlineMs: number): StatePart<undefined> => {
+    let nowMs = 0;
+    return {
+      initial: undefined,
+      save: () => undefined,
+      restore: () => undefined,
+      listDeadlines: () => (nowMs < deadlineMs ? [deadlineMs - nowMs] : []),
+      async advance(stepMs) {
+        await Promise.resolve();
+        nowMs += stepMs;
+      },
+      runDueTasks: () => void events.push(`${name} ${nowMs}`),
+    };
+  };
+  const nodes = new RunningNodes(() => [], new TestWorld().machine('broker').clock);
+  await advanceTime(nodes, [partWith('a', 70), partWith('b', 30)], 100, { endsSessions: false });
+  expect(events).toEqual([0, 30, 70, 100].flatMap((atMs) => [`a ${atMs}`, `b ${atMs}`]));
 });
 
 test('a part that throws does not keep the others from changing', async () => {

@@ -4,7 +4,8 @@ import { OFFSETS_TOPIC } from '../../../src/base/ids';
 import { invariant } from '../../../src/base/invariant';
 import { sum } from '../../../src/base/sum';
 import { tokenRecord } from '../../../src/metadata/records/conversion';
-import { DeleteRecords } from '../../../src/protocol/apis';
+import { CreateTopics, DeleteRecords, Produce } from '../../../src/protocol/apis';
+import { buildBatch } from '../../../src/protocol/records/builder';
 import { findBlocker, findRestoreBlocker } from '../../../src/testing/state/part';
 import { createParts } from '../../../src/testing/state/parts';
 import { isInTransaction } from '../../../src/testing/state/parts/logs';
@@ -342,6 +343,45 @@ test('a reset clears the counters and the history of every node', async () => {
     getObserver(node.services).writes.size,
   ]);
   expect(left).toEqual(onBothNodes([0, 0]));
+});
+
+describe('what a client has used of its quota does not count after a reset', () => {
+  /** Each sends a large or a small request, and returns whether the broker has throttled it. */
+  const REQUESTS = {
+    async producer_byte_rate(broker: SimulatedBroker, isLarge: boolean) {
+      const value = Buffer.alloc(isLarge ? 50_000 : 1);
+      const records = buildBatch([{ timestamp: broker.clock.wallMs(), key: null, value }], {});
+      const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }];
+      const channel = await broker.connect('me');
+      const response = await channel.request(Produce, 7, { acks: 1, timeoutMs: 1000, topicData });
+      return response.throttleTimeMs > 0;
+    },
+    async controller_mutation_rate(broker: SimulatedBroker, isLarge: boolean) {
+      const create = async (name: string, numPartitions: number) => {
+        const topic = { name, numPartitions, replicationFactor: 1, assignments: [], configs: [] };
+        const channel = await broker.connect('me');
+        return channel.request(CreateTopics, 7, { topics: [topic], timeoutMs: 1000 });
+      };
+      // The request that exceeds this quota succeeds. Only the next one has to wait.
+      if (isLarge) await create('large', 5);
+      const response = await create('small', 1);
+      return response.throttleTimeMs > 0;
+    },
+  };
+
+  test.each([
+    ['producer_byte_rate', 1000],
+    ['controller_mutation_rate', 0.1],
+  ] as const)('%s', async (key, value) => {
+    const broker = await startOneNode();
+    const setQuota = () =>
+      alterQuotas(clientOf(broker), { 'client-id': 'me' }, new Map([[key, value]]));
+    await setQuota();
+    expect(await REQUESTS[key](broker, true)).toBe(true);
+    await broker.reset();
+    await setQuota();
+    expect(await REQUESTS[key](broker, false)).toBe(false);
+  });
 });
 
 test('each part says when it is not ready, also on the second node', async () => {
