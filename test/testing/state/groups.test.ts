@@ -152,6 +152,38 @@ describe('a reset', () => {
     expect(findGroup(broker.cluster, 'g')?.coordinator.decider.timelineOf('g').total).toBe(0);
   });
 
+  test('keeps the members that are still joining', async () => {
+    const broker = await startOneNode({ settings: { 'group.initial.rebalance.delay.ms': 500 } });
+    await (await broker.connectConsumer('pending')).requestMemberId();
+    const joining = (await broker.connectConsumer('new')).join(['t']);
+    await broker.clock.sleep(10);
+    await broker.reset();
+    expect(findGroup(broker.cluster, 'pending')?.hasPendingMember).toBe(true);
+    await joining;
+    expect((await listMembers(broker)).new).toHaveLength(1);
+  });
+
+  test('fails if a coordinator cannot write', async () => {
+    const broker = await startOneNode();
+    await commit(clientOf(broker), 'g', 1);
+    const { channel } = await broker.openTransaction('t');
+    channel.close();
+    await broker.clock.sleep(1);
+    const nodes = new RunningNodes(() => broker.cluster.runningBrokers, broker.clock);
+    const rejection = { kind: 'rejected', rejection: 'not-leader' } as never;
+    const transactionWrites = nodes.transactionCoordinators.map(({ runner }) =>
+      jest.spyOn(runner, 'request').mockResolvedValue(rejection),
+    );
+    await expect(broker.reset()).rejects.toThrow('The coordinator of tx cannot write: not-leader');
+    for (const spy of transactionWrites) spy.mockRestore();
+
+    await commit(clientOf(broker), 'g', 1);
+    for (const { runner } of nodes.groupCoordinators) {
+      jest.spyOn(runner, 'request').mockResolvedValue(rejection);
+    }
+    await expect(broker.reset()).rejects.toThrow('A group coordinator cannot write: not-leader');
+  });
+
   test('keeps the members that an outage has disconnected, until another one joins', async () => {
     const broker = await startOneNode();
     await write(broker, 'x');
@@ -285,6 +317,20 @@ describe('a restore', () => {
     expect(broker.warnings).toEqual([expect.stringContaining('without stuck of group b')]);
   });
 
+  test('prefers a saved offset to the start of an empty log', async () => {
+    const broker = await startOneNode();
+    const client = clientOf(broker, 'm');
+    await commit(client, 'g', 7);
+    const snapshot = await broker.snapshot();
+    const member = await consumerOf(broker, 'g', 'm');
+    const restore = broker.restore(snapshot);
+    await broker.clock.sleep(10);
+    await member.heartbeat(0);
+    await fetchFrom(client, 0);
+    await restore;
+    expect(await offsetsOf(client, 'g')).toEqual({ 't-0': 7 });
+  });
+
   test('that fails releases the joins', async () => {
     const broker = await startOneNode();
     const snapshot = await broker.snapshot();
@@ -385,7 +431,7 @@ describe('in a share group', () => {
 
     await broker.restore(snapshot);
     const restored = await receive();
-    expect(named(restored).sort()).toEqual(expected);
+    expect([named(restored).sort(), broker.warnings]).toEqual([expected, []]);
     await consumer.acknowledge(restored, 'accept');
 
     // The same holds for a group that no longer exists.

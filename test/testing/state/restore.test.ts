@@ -3,12 +3,14 @@
 import { OFFSETS_TOPIC } from '../../../src/base/ids';
 import { invariant } from '../../../src/base/invariant';
 import { sum } from '../../../src/base/sum';
+import { randomUuid } from '../../../src/broker/format/random-uuid';
 import { tokenRecord } from '../../../src/metadata/records/conversion';
+import { metadataRecord } from '../../../src/metadata/records/metadata-record';
 import { CreateTopics, DeleteRecords, Produce } from '../../../src/protocol/apis';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { findBlocker, findRestoreBlocker } from '../../../src/testing/state/part';
 import { createParts } from '../../../src/testing/state/parts';
-import { isInTransaction } from '../../../src/testing/state/parts/logs';
+import { isInTransaction, LogsPart } from '../../../src/testing/state/parts/logs';
 import { RunningNodes } from '../../../src/testing/state/running-nodes';
 import { createAcls } from '../../../src/tools/admin/acls';
 import { alterConfigs } from '../../../src/tools/admin/configs';
@@ -89,6 +91,7 @@ describe('the logs', () => {
     await broker.reset();
     expect(rangesOf(broker)).toEqual(onBothNodes([5, 5, 5]));
     expect(listLogs(broker).map((log) => log.settings)).toEqual(settings);
+    expect(listLogs(broker).map((log) => log.latestEpoch)).toContain(0);
     await write(broker, 'f');
     expect(await fetchFrom(reader, 1)).toEqual(['5:f']);
 
@@ -103,15 +106,16 @@ describe('the logs', () => {
 
   test('wake a waiting Fetch when a restore brings records back', async () => {
     const broker = await startOneNode({ settings: { 'ottla.fetch.max.wait.ms': 50_000 } });
-    await write(broker, 'a');
+    await write(broker, 'ab');
     const snapshot = await broker.snapshot();
     await broker.reset();
+    await write(broker, 'c');
     const onFetched = jest.fn();
-    const fetching = fetchFrom(clientOf(broker), 0, 50_000).then(onFetched);
+    const fetching = fetchFrom(clientOf(broker), 1, 50_000).then(onFetched);
     await broker.clock.sleep(10);
     await broker.restore(snapshot);
     await broker.clock.sleep(10);
-    expect(onFetched).toHaveBeenCalled();
+    expect(onFetched).toHaveBeenCalledWith(['1:b']);
     await fetching;
   });
 
@@ -130,11 +134,33 @@ describe('the logs', () => {
     await producer.send('dropped');
     await broker.reset();
 
+    const [log] = listLogs(broker);
+    invariant(log !== undefined, 'the node has a replica');
+    const writeCheckpoints = log.dir.checkpointsCleaned.bind(log.dir);
+    const onCheckpoint = jest.fn();
+    jest
+      .spyOn(log.dir, 'checkpointsCleaned')
+      .mockImplementation(() => broker.clock.sleep(200).then(writeCheckpoints).then(onCheckpoint));
     await broker.restore(snapshot);
+    expect(onCheckpoint).toHaveBeenCalled();
     expect(listLogs(broker)[0]?.activeProducers()).toEqual([]);
     await crash(broker);
     await write(broker, ['later']);
     expect(await contents(broker)).toEqual(['1:kept', '4:commit', '8:later']);
+  });
+
+  test('keep their offsets while a producer waits for the followers', async () => {
+    const broker = await startTwoNodes({ topics: ['t'] });
+    const { cluster, clock } = broker;
+    await broker.moveLeader('t', 0, { to: 1 });
+    cluster.node(2).pause();
+    const writing = write(broker, 'ab');
+    await clock.sleep(10);
+    const logs = new LogsPart(new RunningNodes(() => cluster.runningBrokers, clock), cluster);
+    await logs.restore(logs.initial);
+    expect(rangesOf(broker)).toEqual([[2, 2, 2]]);
+    cluster.node(2).resume();
+    await writing;
   });
 
   test('free their memory at once, whether they are replaced, continued or deleted', async () => {
@@ -180,6 +206,9 @@ describe('the transactions', () => {
       await other.disconnect();
     }
     await broker.reset();
+    const stateLogs = [0, 1].flatMap((index) => listLogs(broker, index, '__transaction_state'));
+    const endOffsets = stateLogs.map(({ endOffset }) => endOffset);
+    expect([endOffsets[0], endOffsets[2]]).toEqual([endOffsets[1], endOffsets[3]]);
     for (const id of 'ab') expect(await transactionStateOf(broker, id)).toBe('CompleteAbort');
     expect(rangesOf(broker)).toEqual(onBothNodes([0, 0, 0]));
     expect(listLogs(broker).flatMap((log) => log.activeProducers())).toEqual([]);
@@ -305,6 +334,26 @@ describe('the metadata', () => {
     expect(getPartition()).toMatchObject({ leader: replicas[0], isr: replicas });
     expect(getPartition()?.leaderEpoch).toBeGreaterThan(leaderEpoch);
     expect(rangesOf(broker)).toEqual(onBothNodes([0, 0, 0]));
+  });
+
+  test('replaces a topic that a client creates while the reset has deleted it', async () => {
+    const broker = await startOneNode();
+    const initial = describeMetadata(broker);
+    await addPartitions(clientOf(broker), 't', 2);
+    const controller = broker.cluster.runningQuorums[0]?.controller;
+    invariant(controller !== undefined, 'the node is a controller');
+    const writeRecords = controller.write.bind(controller);
+    const intruder = metadataRecord('TopicRecord', 0, {
+      name: 't',
+      topicId: randomUuid(broker.cluster.platform.random),
+    });
+    jest
+      .spyOn(controller, 'write')
+      // The metadata log rejects the first attempt.
+      .mockImplementationOnce(() => undefined)
+      .mockImplementationOnce((records) => writeRecords([...records, intruder]));
+    await broker.reset();
+    expect(describeMetadata(broker)).toEqual(initial);
   });
 
   test('keeps the topics that clients read, unless a snapshot has another id', async () => {
