@@ -98,7 +98,7 @@ describe('the latest requests', () => {
     expect((await answer()).connections).toContainEqual(
       expect.objectContaining({ closeReason: reason, closedMs: expect.any(Number) }),
     );
-    expect(observer.rejections.list()).toMatchObject([{ kind: 'closed', reason }]);
+    expect(observer.rejections.list()).toMatchObject([{ kind: 'unacknowledged', reason }]);
   });
 });
 
