@@ -370,18 +370,8 @@ describe('advanceTime', () => {
   test('takes a number of milliseconds or a string with units, and one option', async () => {
     const durations = [0, 250.4, '5ms', '1.5s', '1h 30m', '1w1d'].map(parseDuration);
     expect(durations).toEqual([0, 250, 5, 1500, 5_400_000, 8 * 86_400_000]);
-    const wrongDurations = [
-      -1,
-      Number.NaN,
-      Infinity,
-      '',
-      '5',
-      '-1d',
-      '8 days',
-      '999999w',
-      undefined,
-    ];
-    for (const wrong of wrongDurations) {
+    const wrongStrings = ['', '5', '-1d', '8 days', '999999w'];
+    for (const wrong of [...wrongStrings, -1, Number.NaN, Infinity, null, undefined]) {
       expect(() => parseDuration(wrong)).toThrow('is not a duration');
     }
     const misspelled = setUp().state.advanceTime(1, { session: true } as never);

@@ -171,9 +171,12 @@ describe('the logs', () => {
     const value = Buffer.alloc(500_000);
     for (const topic of ['t', 'unread', 'new']) await broker.produce(topic, [{ value }]);
     await fetchFrom(clientOf(broker), 1);
+    const [deletedLog] = listLogs(broker, 0, 'new');
     await broker.reset({ deleteTopics: true });
+    // Only a data directory has this delay.
+    expect(deletedLog?.settings.fileDeleteDelayMs).toBe(0);
     await broker.clock.sleep(10);
-    expect(sum(add.mock.calls.map(([bytes]) => bytes))).toBeLessThan(value.length);
+    expect(sum(add.mock.calls.map(([bytes]) => bytes))).toBeLessThan(value.length / 2);
   });
 });
 
