@@ -147,17 +147,3 @@ test('a call ends with an error if the topic cannot be created, and the log says
     'COORDINATOR_NOT_AVAILABLE',
   ]);
 });
-
-test('an initialization whose response is lost does not undo what a leader stores next', async () => {
-  const { cluster, key, servicesOf } = await shareCluster(1);
-  const { persister, coordinator } = servicesOf(1).share;
-  await cluster.outcome(persister.readSummary(key));
-  const call = coordinator.call.bind(coordinator);
-  jest.spyOn(coordinator, 'call').mockImplementationOnce(async (...args) => {
-    await call(...args);
-    await call('write', key, CHANGE);
-    return { errorCode: Errors.NETWORK_EXCEPTION, errorMessage: null };
-  });
-  expect(await cluster.outcome(persister.initialize(key, 1, 0))).toEqual(STORED);
-  expect(await cluster.outcome(persister.read(key, 0))).toEqual(STATE);
-});

@@ -1,9 +1,7 @@
-/** The members and start offsets of share groups, on a whole node with its share coordinator. */
-import { deferred } from '../../../src/base/deferred';
+/** The members of share groups, on a whole node with its share coordinator. */
 import {
   ConsumerGroupDescribe,
   ConsumerGroupHeartbeat,
-  DeleteTopics,
   DescribeGroups,
   Heartbeat,
   JoinGroup,
@@ -14,18 +12,7 @@ import {
   ShareGroupHeartbeat,
 } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
-import { groupId, nameOf, ShareGroupNode } from '../support/share-group-node';
-
-const partitionsOf = ({ assignment }: Awaited<ReturnType<ShareGroupNode['join']>>) =>
-  assignment?.topicPartitions.flatMap(({ partitions }) => partitions);
-
-const UNAVAILABLE = { errorCode: Errors.COORDINATOR_NOT_AVAILABLE, errorMessage: null };
-
-const persisterOf = ({ node }: ShareGroupNode) => {
-  const persister = node.node.brokerRole?.share.persister;
-  if (persister === undefined) throw new Error('the node is no broker');
-  return persister;
-};
+import { groupId, nameOf, partitionsOf, ShareGroupNode } from '../support/share-group-node';
 
 const commit = async ({ node }: ShareGroupNode) => {
   const partitions = [{ partitionIndex: 0, committedOffset: 1n, committedMetadata: null }];
@@ -90,111 +77,11 @@ test('a faulty heartbeat gets the error of Kafka, and creates no group', async (
   expect(await group.alter(0n)).toBe('GROUP_ID_NOT_FOUND');
 });
 
-test('added partitions start at 0, and a topic that is created again gets new state', async () => {
-  const group = await ShareGroupNode.start();
-  await group.write(3);
-  await group.join();
-  await group.grow(2);
-  await group.write(2, 1);
-  // The epochs are those of Kafka: one for the new partition, and one for its state.
-  expect(await group.heartbeat('A', 2)).toMatchObject({ memberEpoch: 3, assignment: null });
-  const grown = await group.heartbeat('A', 3);
-  expect([grown.memberEpoch, partitionsOf(grown)]).toEqual([4, [0, 1]]);
-  expect(await group.offsets()).toEqual(['t-0: start 3, lag 0', 't-1: start 0, lag 2']);
-
-  await group.node.ask(DeleteTopics, 5, { topicNames: ['t'], timeoutMs: 1000 });
-  expect(partitionsOf(await group.heartbeat('A', 4))).toEqual([]);
-  const stored = group.node.node.brokerRole?.groups.terms.get(0)?.decider.share.find(groupId);
-  expect(stored?.topics.size).toBe(0);
-  await group.node.createTopic('t');
-  await group.write(1);
-  expect(partitionsOf(await group.heartbeat('A', 5, ['t']))).toEqual([0]);
-  expect(await group.offsets()).toEqual(['t-0: start 1, lag 0']);
-});
-
-test('a failed initialization is repeated with a higher epoch, and still starts at the end', async () => {
-  const group = await ShareGroupNode.start();
-  await group.grow(2);
-  await group.write(3);
-  const persister = persisterOf(group);
-  const initialize = jest.spyOn(persister, 'initialize').mockResolvedValueOnce(UNAVAILABLE);
-  const first = await group.join();
-  expect(partitionsOf(first)).toEqual([]);
-  // The join has asked again before it responded.
-  expect(partitionsOf(await group.heartbeat('A', first.memberEpoch))).toEqual([0, 1]);
-  expect(initialize.mock.calls.map(([, epoch]) => epoch)).toEqual([2, 2, 3, 3]);
-  await group.write(2);
-
-  const [late] = initialize.mock.calls;
-  const result = late && persister.initialize(...late);
-  expect(await group.offsets()).toEqual(['t-0: start 3, lag 2', 't-1: start 0, lag 0']);
-  expect(await result).toMatchObject({ errorCode: Errors.FENCED_STATE_EPOCH });
-});
-
 test('a large assignment comes from the worker thread, with the next heartbeat', async () => {
   const group = await ShareGroupNode.start();
   const first = await group.join('A', ['t', ...Array.from({ length: 5_000 }, (_, at) => `t${at}`)]);
   expect(partitionsOf(first)).toEqual([]);
   expect(partitionsOf(await group.heartbeat('A', first.memberEpoch))).toEqual([0]);
-});
-
-test('a reset waits for the initialization before it, which therefore cannot undo it', async () => {
-  const group = await ShareGroupNode.start();
-  await group.write(5);
-  const persister = persisterOf(group);
-  const initialize = persister.initialize.bind(persister);
-  const mayGoOn = deferred<void>();
-  jest.spyOn(persister, 'initialize').mockImplementationOnce(async (...args) => {
-    await mayGoOn.promise;
-    return initialize(...args);
-  });
-  const join = { groupId, memberId: 'A', memberEpoch: 0, subscribedTopicNames: ['t'] };
-  const { client, world } = group.node;
-  client.send(ShareGroupHeartbeat, 1, join);
-  await world.advance(4000);
-  expect(partitionsOf(client.response(ShareGroupHeartbeat, 1))).toEqual([]);
-  await group.heartbeat('A', -1);
-  const altered = group.alter(2n);
-  group.node.machine.clock.setTimer(500, () => mayGoOn.resolve());
-  expect(await altered).toBe('NONE');
-  expect(await group.offsets()).toEqual(['t-0: start 2, lag 3']);
-});
-
-test('only an empty group lets its offsets be changed or deleted', async () => {
-  const group = await ShareGroupNode.start();
-  await group.write(5);
-  expect(await group.alter(2n)).toBe('NONE');
-  expect(await group.describe()).toMatchObject({ groupState: 'Empty' });
-  await group.join();
-  expect(await group.offsets()).toEqual(['t-0: start 2, lag 3']);
-  expect(await group.alter(0n)).toBe('NON_EMPTY_GROUP');
-  expect(await group.deleteOffsets()).toBe('NON_EMPTY_GROUP');
-  expect(await group.deleteGroup()).toBe('NON_EMPTY_GROUP');
-
-  await group.heartbeat('A', -1);
-  expect(await group.alter(5n)).toBe('NONE');
-  for (const offset of [6n, -2n, 2n ** 63n - 1n]) {
-    expect(await group.alter(offset)).toBe('OFFSET_OUT_OF_RANGE');
-  }
-  expect(await group.alter(0n, -1)).toBe('UNKNOWN_TOPIC_OR_PARTITION');
-  expect(await group.alter(0n, 0, 'unknown')).toBe('UNKNOWN_TOPIC_OR_PARTITION');
-  expect(await group.offsets([0, 7])).toEqual(['t-0: start 5, lag 0', 't-7: start -1, lag -1']);
-
-  expect(await group.deleteOffsets()).toBe('NONE');
-  expect(await group.deleteOffsets()).toBe('UNKNOWN_TOPIC_OR_PARTITION');
-  expect(await group.offsets()).toEqual([]);
-  expect(await group.offsets([0])).toEqual(['t-0: start -1, lag -1']);
-});
-
-test('a group remains until its state is deleted, and a failed deletion can be repeated', async () => {
-  const group = await ShareGroupNode.start();
-  await group.alter(0n);
-  jest.spyOn(persisterOf(group), 'delete').mockResolvedValueOnce(UNAVAILABLE);
-  expect(await group.deleteGroup()).toBe('COORDINATOR_NOT_AVAILABLE');
-  expect(await group.offsets([0])).toEqual(['t-0: start 0, lag 0']);
-  expect(await group.deleteGroup()).toBe('NONE');
-  expect(await group.offsets([0])).toEqual(['t-0: start -1, lag -1']);
-  expect(await group.deleteGroup()).toBe('GROUP_ID_NOT_FOUND');
 });
 
 test('an empty share group neither expires nor serves the APIs of other groups', async () => {

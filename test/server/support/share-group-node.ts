@@ -21,6 +21,10 @@ export const groupId = 'g';
 export const nameOf = (answer?: { readonly errorCode: number }) =>
   errorName(answer?.errorCode ?? -1);
 
+/** The partitions that a heartbeat assigns. */
+export const partitionsOf = ({ assignment }: Awaited<ReturnType<ShareGroupNode['join']>>) =>
+  assignment?.topicPartitions.flatMap(({ partitions }) => partitions);
+
 export class ShareGroupNode {
   private constructor(readonly node: WholeNode) {}
 
