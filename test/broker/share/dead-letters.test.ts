@@ -59,7 +59,7 @@ async function start(destination?: TopicSpec, properties = {}) {
     write: (...ranges: DeadLetterRange[]) => share.deadLetters.write(key, ranges),
     lettersIn(index = 0, topic = 'dlq.t') {
       const log = broker.replicas.get(topic, index)?.log;
-      return recordsIn(log?.readBytes(0, { maxBytes: 1e7, until: log.endOffset }).bytes);
+      return recordsIn(log?.readBytes(0, { maxBytes: 1e7, until: log.endOffset })?.bytes);
     },
   };
 }
@@ -93,6 +93,18 @@ describe('a topic on this broker', () => {
     await world.outcome(write(range(11, 11)));
     expect(valuesOf(lettersIn())).toEqual([null, '10', null]);
     expect(node.warnings).toMatchObject([{ offset: 9, count: 1 }]);
+  });
+
+  test('gets no copies from a new topic with the name of the source', async () => {
+    const { node, world, write, lettersIn } = await start({ name: 'dlq.t' });
+    jest.spyOn(node.broker.machine.offload, 'run').mockRejectedValueOnce(new WorkerLostError());
+    const written = write(range(3, 3));
+    await world.settle();
+    await node.deleteTopic('t');
+    await node.broker.createTopics([{ name: 't', partitions: 2 }]);
+    node.append(10);
+    await world.outcome(written);
+    expect(valuesOf(lettersIn())).toEqual([null]);
   });
 
   test('gets the dead letters although a worker thread is lost', async () => {
