@@ -203,7 +203,7 @@ describe('retries', () => {
     ]);
   });
 
-  test('nothing is repeated for a deleted topic, and only its state counts as deleted', async () => {
+  test('nothing is repeated for a deleted topic, whose state counts as deleted', async () => {
     const { node, key, world, persister } = await start();
     node.intercept(DeleteShareGroupState, rejectWith(Errors.INVALID_REQUEST));
     expect(await world.outcome(persister.delete(key))).toHaveProperty('errorCode');
@@ -216,7 +216,7 @@ describe('retries', () => {
     expect(node.takeRequests()).toHaveLength(3);
   });
 
-  test('an initialization whose response is lost does not undo what a leader stores next', async () => {
+  test('an initialization whose response is lost does not undo a later write', async () => {
     const { node, key, world, persister } = await start();
     node.callCoordinator('delete', {});
     node.intercept(InitializeShareGroupState, async (_, proceed) => {
@@ -308,7 +308,7 @@ describe('many summaries', () => {
 });
 
 describe('a coordinator on this broker', () => {
-  test('the first calls create its topic with one request, which is repeated if it fails', async () => {
+  test('the first calls share one request for its topic, and repeat it if it fails', async () => {
     const prefix = 'share.coordinator.state.topic';
     const settings = {
       [`${prefix}.num.partitions`]: '5',
@@ -383,7 +383,7 @@ describe('end offsets', () => {
   const found = (offset: number) => ({ errorCode: Errors.NONE, offset });
   const failed = (errorCode: number) => ({ errorCode, offset: -1 });
 
-  test('each leader gets one request, and the results keep the order of the partitions', async () => {
+  test('each leader gets one request, and the results are in the given order', async () => {
     const { node, world, share } = await start({}, [
       { name: 'a', partitions: 3, replicas: [2], leader: 2 },
       { name: 'b', replicas: [2], leader: 2 },

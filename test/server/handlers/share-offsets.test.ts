@@ -40,7 +40,7 @@ test('added partitions start at 0, and a topic that is created again gets new st
   expect(await group.offsets()).toEqual(['t-0: start 1, lag 0']);
 });
 
-test('a failed initialization is repeated with a higher epoch, and still starts at the end', async () => {
+test('a failed initialization is repeated with a higher epoch, and starts at the end', async () => {
   const group = await ShareGroupNode.start();
   await group.grow(2);
   await group.write(3);
@@ -107,7 +107,7 @@ test('only an empty group lets its offsets be changed or deleted', async () => {
   expect(await group.offsets([0])).toEqual(['t-0: start -1, lag -1']);
 });
 
-test('a group remains until its state is deleted, and a failed deletion can be repeated', async () => {
+test('a group remains until its state is deleted, and a deletion can be repeated', async () => {
   const group = await ShareGroupNode.start();
   await group.alter(0n);
   jest.spyOn(persisterOf(group), 'delete').mockResolvedValueOnce(UNAVAILABLE);

@@ -94,7 +94,7 @@ describe('writes', () => {
     ]);
   });
 
-  test('hold up the response, and acknowledgements that arrive meanwhile share the next', async () => {
+  test('hold up the response, and later acknowledgements share the next one', async () => {
     const [a, b] = await startWithLocks();
     const c = member('c');
     expect([await b.fetch({ maxRecords: 2 }), await c.fetch()]).toEqual(['6-7:1', '8-9:1']);

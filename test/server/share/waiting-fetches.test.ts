@@ -2,7 +2,7 @@
 import { WaitingFetches } from '../../../src/server/share/waiting-fetches';
 import { TestWorld } from '../../support/world';
 
-test('at most 50 fetches get records in a turn, the oldest first, until none are left', async () => {
+test('the oldest fetches get the records, but at most 50 of them in one turn', async () => {
   const world = new TestWorld();
   const served: number[] = [];
   const waiting = new WaitingFetches(world.machine('node').clock, () => served.length < 110);
