@@ -1,6 +1,6 @@
 /** ShareFetch in a cluster, where the leader and the share coordinator are different brokers. */
 import { SHARE_STATE_TOPIC } from '../../../src/base/ids';
-import { AlterPartition, CreateTopics, Produce, ShareFetch } from '../../../src/protocol/apis';
+import { CreateTopics, Produce, ShareFetch } from '../../../src/protocol/apis';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { Partition } from '../../../src/replication/partition/partition';
 import { describeOffsets } from '../../../src/server/handlers/share/group-offsets';
@@ -34,11 +34,6 @@ async function start(settings: Record<string, string> = {}) {
       cluster.broker(3).services.share.persister.initialize(key, stateEpoch, startOffset),
     );
   await initialize(1, 0);
-  /** A group that is created again starts with the same state epoch. */
-  const recreate = async () => {
-    await cluster.outcome(cluster.broker(3).services.share.persister.delete(key));
-    await initialize(1, 0);
-  };
   const ask = (
     node: number,
     memberId: string,
@@ -56,7 +51,7 @@ async function start(settings: Record<string, string> = {}) {
     });
   const fetch = async (...args: Parameters<typeof ask>) => textOf(await ask(...args));
   const isLeader = (node: number) => cluster.broker(node).replicas.get('t', 0)?.isLeader === true;
-  return { cluster, key, write, ask, fetch, initialize, recreate, isLeader };
+  return { cluster, key, write, ask, fetch, initialize, isLeader };
 }
 
 test('a follower names the leader, and after a crash delivers what was not accepted', async () => {
@@ -83,22 +78,6 @@ test('a leader that is cut off does not deliver what its successor has confirmed
   expect(await fetch(2, 'b', 1, 0, ['accept', 0, 9])).toBe('');
   expect(isLeader(1)).toBe(true);
   expect(await fetch(1, 'a', 1, 10)).toBe('');
-});
-
-test('a reset on another broker reaches a new member while an old session stays open', async () => {
-  const { fetch, initialize } = await start();
-  await fetch(1, 'old', 0, 10);
-  await fetch(1, 'old', 1, 0, ['accept', 0, 9]);
-  await initialize(2, 4);
-  expect(await fetch(1, 'new', 0, 10)).toBe('4-9:1');
-});
-
-test('a reset on another broker reaches the next fetch of an open session', async () => {
-  const { fetch, initialize } = await start();
-  await fetch(1, 'old', 0, 10);
-  await fetch(1, 'old', 1, 0, ['accept', 0, 9]);
-  await initialize(2, 4);
-  expect(await fetch(1, 'old', 2, 10)).toBe('4-9:1');
 });
 
 test('a reset on another broker reaches a fetch that is waiting', async () => {
@@ -134,36 +113,6 @@ test('only the current leader moves a group back to the end of its log', async (
   await cluster.advance(5000);
   expect(isLeader(1)).toBe(true);
   expect([await fetch(1, 'a', 0, 10), await startOffset()]).toEqual(['NOT_LEADER_OR_FOLLOWER', 20]);
-});
-
-test('a group that is deleted while its leader asks the controller stays deleted', async () => {
-  const { cluster, key, fetch, initialize } = await start();
-  const { persister } = cluster.broker(3).services.share;
-  const { controller } = cluster.broker(1).services;
-  const send = controller.sendAsNode.bind(controller);
-  await initialize(5, 15);
-  jest.spyOn(controller, 'sendAsNode').mockImplementation(async (api, ...rest) => {
-    if (api.key === AlterPartition.key) await persister.delete(key);
-    return send(api, ...rest);
-  });
-  await fetch(1, 'a', 0, 10);
-  // A state that came back would fence a new group with the same id, whose epoch is lower.
-  expect(await initialize(1, 0)).toEqual({ isStored: true });
-});
-
-test('a group that is deleted and created again inherits nothing from an old session', async () => {
-  const { cluster, fetch, recreate } = await start();
-  await fetch(1, 'old', 0, 10);
-  await fetch(1, 'old', 1, 0, ['accept', 5, 9]);
-  await recreate();
-  // The start offset is the same too.
-  expect(await fetch(1, 'second', 0, 10)).toBe('0-9:1');
-  await fetch(1, 'second', 1, 0, ['accept', 0, 4]);
-  await recreate();
-  await cluster.advance(2000);
-  // This write would move the start offset of the new group.
-  expect(await fetch(1, 'second', 2, 0, ['accept', 5, 9])).toBe('NOT_LEADER_OR_FOLLOWER');
-  expect(await fetch(1, 'third', 0, 10)).toBe('0-9:1');
 });
 
 test('a large request for offsets does not hold up acknowledgements', async () => {

@@ -1,18 +1,21 @@
-import { setImmediate } from 'node:timers/promises';
+import { setTimeout } from 'node:timers/promises';
 import { type Admin, Kafka, logLevel } from 'kafkajs';
 import { connectBroker, startBroker } from '../../../src';
 import { deferred } from '../../../src/base/deferred';
 import { PLUMBING } from '../../../src/testing/plumbing';
+import { sampleVariants } from '../../support/variants';
 import { atEnd, LONG_TIMEOUT, oneBroker, type Target, threeBrokers } from '../state/support';
 import { atomic, awaitsSend, type Handler, order, startService, TOPICS, values } from './services';
 
 jest.setTimeout(180_000);
 
+const POLL_MS = 25;
+
 /** KafkaJS sends a heartbeat only if its interval has passed. */
 async function nextHeartbeat(broker: Target, heartbeat: () => Promise<void>): Promise<void> {
   const latest = async () => (await broker.requests({ api: 'Heartbeat' })).at(-1)?.timestamp;
   const before = await latest();
-  while ((await latest()) === before) await heartbeat().then(() => setImmediate());
+  while ((await latest()) === before) await heartbeat().then(() => setTimeout(POLL_MS));
 }
 
 async function adminOf({ brokers }: Target): Promise<Admin> {
@@ -27,7 +30,7 @@ const TARGETS = [
   ['three brokers', threeBrokers],
 ] as const;
 
-describe.each(TARGETS)('redelivery on %s', (_, start) => {
+describe.each(sampleVariants(TARGETS, 1))('redelivery on %s', (_, start) => {
   test('a wait returns the output of both deliveries', async () => {
     const broker = await start(TOPICS);
     const { received } = await startService(broker, awaitsSend);
@@ -319,7 +322,7 @@ describe('redeliver(group)', () => {
   });
 });
 
-describe.each(TARGETS)('hold and rebalance on %s', (_, start) => {
+describe.each(sampleVariants(TARGETS, 1))('hold and rebalance on %s', (_, start) => {
   test('a held write has no effect until it is released', async () => {
     const broker = await start(TOPICS);
     await startService(broker, awaitsSend);

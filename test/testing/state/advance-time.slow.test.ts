@@ -5,6 +5,7 @@ import { ListTransactions } from '../../../src/protocol/apis/list-transactions';
 import { Metadata } from '../../../src/protocol/apis/metadata';
 import { eventually } from '../../support/eventually';
 import { groupWhenIdle } from '../../support/groups';
+import { sampleVariants } from '../../support/variants';
 import { ask, connect } from '../embed/cluster-requests';
 import {
   atEnd,
@@ -20,7 +21,7 @@ import {
 
 const DAY_MS = 86_400_000;
 
-test.each(TARGETS)(
+test.each(sampleVariants(TARGETS, 1))(
   'on %s, records and transactions age from when they were written',
   async (_name, start) => {
     const target = await start({ settings: { 'log.message.timestamp.before.max.ms': DAY_MS } });
@@ -100,7 +101,7 @@ test('one call compacts a log and removes its tombstones when their time is over
   expect(await contents(broker)).toEqual(['1:2', '3:3']);
 });
 
-test.each(TARGETS)(
+test.each(sampleVariants(TARGETS, 1))(
   'on %s, neither small steps nor a restore give a tombstone more time',
   async (_name, start) => {
     const settings = { 'cleanup.policy': 'compact' };

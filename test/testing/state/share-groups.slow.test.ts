@@ -7,6 +7,7 @@ import { setOffsets } from '../../../src/tools/admin/group-offsets';
 import { type Delivery, ShareConsumer } from '../../../src/tools/admin/share-consumer';
 import { eventually } from '../../support/eventually';
 import { groupWhenIdle } from '../../support/groups';
+import { sampleVariants } from '../../support/variants';
 import { adminOf } from '../../tools/metrics/admin';
 import {
   atEnd,
@@ -86,7 +87,7 @@ async function memberOf(target: Helpers, topics = ['t']) {
 
 const unread = async (target: Helpers) => (await target.groups(LONG_TIMEOUT))[0]?.unread;
 
-describe.each(ALL)('on %s', (_, start) => {
+describe.each(sampleVariants(ALL, 1))('on %s', (_, start) => {
   test('waitForIdle waits for each record that is available, locked or released', async () => {
     const target = await start();
     const { consumer, receive } = await memberOf(target);

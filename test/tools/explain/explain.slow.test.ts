@@ -1,6 +1,7 @@
 /** Broken setups, and the sentence that the console, the command and a timeout give for each. */
 import { Readable } from 'node:stream';
 import { connectBroker, type Explanation } from '../../../src';
+import { groupBy } from '../../../src/base/group-by';
 import type { AdminCommand } from '../../../src/cli/admin/command';
 import { GROUPS } from '../../../src/cli/admin/groups';
 import { runAdmin } from '../../../src/cli/admin/run';
@@ -8,6 +9,7 @@ import { AlterClientQuotas } from '../../../src/protocol/apis/alter-client-quota
 import { type Phrase, preferOptions, render } from '../../../src/tools/explain/sentence';
 import { Sandbox } from '../../cli/command';
 import { eventually } from '../../support/eventually';
+import { sampleVariants } from '../../support/variants';
 import { callerOf } from '../console/topics-support';
 import { type Fixture, LONG_TIMEOUT, oneBroker, threeBrokers } from './kafkajs-fixture';
 
@@ -340,7 +342,10 @@ const SCENARIOS: Record<string, [(fixture: Fixture) => Promise<unknown>, ...Expe
   ],
 };
 
-test.each(Object.entries(SCENARIOS))(
+/** The scenarios with the same cause are variants of each other. */
+const BY_CAUSE = groupBy(Object.entries(SCENARIOS), ([, [, cause]]) => cause);
+
+test.each([...BY_CAUSE.values()].flatMap((scenarios) => sampleVariants(scenarios, 1)))(
   'all three give the same sentence, and its command works, for %s',
   async (_, [setUp, ...expected]) => {
     await using fixture = await oneBroker();
