@@ -79,8 +79,9 @@ const alsoAllowed = {
   'tools/admin': ['state-machine/record-codec', '(group|transaction|share/coordinator)/records'],
   'testing/runners': [
     'index',
+    'base/language',
     'platform/process/child-isolation',
-    'testing/(plumbing|wait-timeout|control/(api|client)|options/(exec-context|types))',
+    'testing/(plumbing|wait-timeout|control/(api|client)|helpers/wait|options/(exec-context|types))',
   ],
   'cli/shared': ['broker/node'],
   'testing/embed': ['tools/registry/port', 'testing/runners/broker-command'],

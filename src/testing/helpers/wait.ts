@@ -1,5 +1,4 @@
 /** The polling loop behind the helpers' waits, and the parts of their timeout errors. */
-
 import { formatText, type Text } from '../../base/language';
 import { LocalizedError } from '../../base/localized-error';
 import { OperatorError } from '../../base/operator-error';

@@ -2,7 +2,6 @@
  * The matchers for Jest and Vitest. Each one calls a helper of the broker, and converts its error
  * to a failed assertion. They also notice a missing `await`, with which a test would always pass.
  */
-
 import { inspect } from 'node:util';
 import { formatText } from '../../base/language';
 import type {

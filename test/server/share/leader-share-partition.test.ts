@@ -14,8 +14,8 @@ import {
   WriteShareGroupState,
 } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
-import type { StateBatch } from '../../../src/share/persister';
 import { buildBatch } from '../../../src/protocol/records/builder';
+import type { StateBatch } from '../../../src/share/persister';
 import { StorageError } from '../../../src/storage/errors';
 import { level } from '../../metadata/record-builders';
 import { batch, LEADER_EPOCH, rejectWith, ShareBroker } from '../support/share-broker';
