@@ -19,8 +19,6 @@ const common = {
   transformIgnorePatterns: ['/node_modules/(?!(jose|unbash)/)'],
   setupFiles: ['<rootDir>/test/support/fixed-seed.ts', '<rootDir>/test/support/released-bytes.ts'],
   setupFilesAfterEnv: ['<rootDir>/test/support/equal-bytes.js'],
-  // Each use of a global is slow in Jest's sandbox. These become local variables of every module.
-  sandboxInjectedGlobals: ['Array', 'Map', 'Math', 'Number', 'Object', 'Set', 'String'],
 };
 
 /** Configures the tests of all modules, and of kafkajs with a real broker. */
@@ -38,7 +36,7 @@ module.exports = {
   ],
   // Only for tests that hang. Tests must also pass on a machine that is ten times as busy.
   testTimeout: 300_000,
-  // More than there are cores, because some tests wait for processes, timers and clients.
+  // Slow tests often wait for processes, timers and clients. `npm test` has one worker per core.
   maxWorkers: Math.ceil(availableParallelism() * 1.5),
   // For `npm run test:coverage`. With all of src/, each worker needs 2 GB of memory.
   collectCoverageFrom: [

@@ -1,5 +1,5 @@
 /**
- * Jest's environment for Node.js. It isolates each test file, and caches compiled code.
+ * Jest's environment for Node.js. It isolates each test file, and removes much of Jest's overhead.
  *
  * Each test file gets a new instance of every module, and Jest also compiles the module again for
  * that. A `Script` belongs to no context, so here a worker compiles each module only once.
@@ -20,7 +20,7 @@ if (inspector.url() === undefined) killWhenBlocked(testTimeout);
 // is about 20 times the default. Later versions of Node.js do not have the flag.
 if (process.version.startsWith('v20.')) v8.setFlagsFromString('--interrupt-budget=1500000');
 
-const { compileFunction } = vm;
+const { compileFunction, createContext } = vm;
 const compiled = new Map();
 
 vm.compileFunction = (code, parameters, options) => {
@@ -49,7 +49,10 @@ module.exports = class IsolatedEnvironment extends TestEnvironment {
   constructor(config, context) {
     // The base class copies `process.env` for the test file, so this must come first.
     const restore = isolate();
+    // In the context that Jest would create, each use of a global such as `Map` calls a proxy.
+    vm.createContext = () => createContext(vm.constants.DONT_CONTEXTIFY);
     super(config, context);
+    vm.createContext = createContext;
     this.#restore = restore;
   }
 
