@@ -240,7 +240,7 @@ describe('the package', () => {
     readonly hasInstallScript?: boolean;
     readonly resolved?: string;
   }
-  const EXACT_VERSION = /^\d+\.\d+\.\d+$/;
+  const EXACT_VERSION = /^(npm:[\w-]+@)?\d+\.\d+\.\d+$/;
   const manifest = JSON.parse(read('package.json')) as Manifest;
   const { packages } = JSON.parse(read('package-lock.json')) as {
     readonly packages: Readonly<Record<string, Locked>>;

@@ -2,7 +2,7 @@
 import { formatText, type Text } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
 import type { KafkaNode } from '../../broker/node';
-import * as admin from '../../tools/admin/topics';
+import { createTopics as requestTopics, TopicExistsError } from '../../tools/admin/topics';
 import type { LeftoverTopics } from '../clients/leftover-topics';
 import { isClusterFailure } from '../helpers/failures';
 import { stringifySettings } from '../options/values';
@@ -33,11 +33,10 @@ export async function createTopics(
     sendToController: node.sendToController.bind(node),
     timeoutMs: CREATE_TIMEOUT_MS,
   };
-  await admin.createTopics(client, newTopics).catch((error: unknown) => {
+  await requestTopics(client, newTopics).catch((error: unknown) => {
     if (!isClusterFailure(error)) throw error;
     const { message } = error;
-    if (!(error instanceof admin.TopicExistsError))
-      throw new OperatorError(message, { cause: error });
+    if (!(error instanceof TopicExistsError)) throw new OperatorError(message, { cause: error });
 
     const advice = leftovers?.explain(error.topic) ?? EXISTING_TOPIC_ADVICE;
     throw new OperatorError((language) => `${message} ${formatText(advice, language)}`, {
