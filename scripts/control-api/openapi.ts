@@ -90,7 +90,16 @@ function toReference(name: string): Schema {
 class SchemaConverter {
   /** Each interface gets a name, so that generated clients have a class for it. */
   readonly namedSchemas: Record<string, Schema> = {
-    Error: { type: 'object', required: ['error'], properties: { error: { type: 'string' } } },
+    Error: {
+      type: 'object',
+      required: ['error'],
+      properties: {
+        error: { type: 'string' },
+        call: { type: 'string', description: 'With status 504: the call that has waited.' },
+        outcome: { type: 'string', description: 'With status 504: the message without `call`.' },
+        lastState: { type: 'string', description: 'What the last attempt has found.' },
+      },
+    },
   };
 
   constructor(private readonly checker: ts.TypeChecker) {}

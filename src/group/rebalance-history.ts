@@ -1,12 +1,13 @@
 /** The recent rebalances of the groups of one partition of `__consumer_offsets`, in memory. */
 import type { LastRebalance } from '../protocol/last-rebalance';
-import type {
-  AwaitedStep,
-  CauseKind,
-  MemberName,
-  MemberSample,
-  Rebalance,
-  RebalanceTimeline,
+import {
+  type AwaitedStep,
+  type CauseKind,
+  formatRebalanceReason,
+  type MemberName,
+  type MemberSample,
+  type Rebalance,
+  type RebalanceTimeline,
 } from '../protocol/rebalances';
 
 /** Why a group rebalances. */
@@ -106,9 +107,7 @@ export class RebalanceHistory {
     const clientReason = cause.clientReason ? shortened(cause.clientReason) : null;
     const causedBy = member === undefined ? null : nameOf(member);
     const { memberId = '', clientId = '', clientHost = '' } = causedBy ?? {};
-    const summary = clientReason
-      ? shortened(`${reason}; client's reason: ${clientReason}`)
-      : reason;
+    const summary = shortened(formatRebalanceReason({ reason, clientReason }));
     const last = { timestampMs: startMs, memberId, clientId, clientHost, reason: summary };
     const { counts = {}, entries = [] }: Partial<History> = this.#groups.get(groupId) ?? {};
     this.#groups.set(groupId, { last, counts, entries });

@@ -53,3 +53,11 @@ export interface RebalanceTimeline {
   /** The members that hold up the running rebalance. Null if there are none. */
   readonly waitingFor: (MemberSample & { readonly step: AwaitedStep }) | null;
 }
+
+/** Returns the coordinator's reason, followed by the client's own if it gave one (KIP-800). */
+export function formatRebalanceReason({
+  reason,
+  clientReason,
+}: Pick<Rebalance, 'reason' | 'clientReason'>): string {
+  return clientReason === null ? reason : `${reason}; client's reason: ${clientReason}`;
+}

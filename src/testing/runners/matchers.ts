@@ -213,7 +213,7 @@ async function runMatcher(
 function describeFailedAssertion(error: Error): string | undefined {
   // The helpers are bundled separately, so their error classes are recognized by name.
   if (error.name === 'WrongCountError') return error.message;
-  if (error.name !== 'TimeoutError') return undefined;
+  if (error.name !== 'TimeoutError' || !('parts' in error)) return undefined;
   const outcome = formatText((error as TimeoutError).parts.outcome);
   return outcome.charAt(0).toUpperCase() + outcome.slice(1);
 }

@@ -4,6 +4,7 @@
  */
 import { pluralize } from '../../base/pluralize';
 import { errorName } from '../../protocol/errors';
+import { formatRebalanceReason } from '../../protocol/rebalances';
 import type { GroupDescription, Member } from '../admin/groups';
 import { formatPartitionsByTopic } from '../admin/partitions';
 import type { Failure, TopicWrite } from '../observer/reports/evidence';
@@ -84,8 +85,9 @@ function describeAssignment(member: Member): Phrase {
 function describeRebalances({ timeline, connections }: Facts): Phrase | undefined {
   const rebalance = timeline?.rebalances.at(-1);
   if (timeline === undefined || rebalance === undefined) return undefined;
+  const reason = formatRebalanceReason(rebalance);
   return msg`It has rebalanced ${formatTimes(timeline.total)}, most recently
-    ${formatAgo(connections.nowMs - rebalance.startMs)}${formatDetail(rebalance.reason)}.`;
+    ${formatAgo(connections.nowMs - rebalance.startMs)}${formatDetail(reason)}.`;
 }
 
 function describePartition(partition: PartitionFacts): Phrase {

@@ -293,3 +293,11 @@ test('many clients with the same problem do not hide another problem', async () 
   const explanations = await fixture.broker.explain();
   expect(explanations.map(({ cause }) => cause)).toEqual(['missing-topic', 'rejected-records']);
 });
+
+test("the facts about the last rebalance include the client's own reason", async () => {
+  await using fixture = await startFixture();
+  const member = await reader(fixture);
+  await member.leave('the job is done');
+  const explanations = await fixture.broker.explain('billing');
+  expect(JSON.stringify(explanations)).toContain("(member left; client's reason: the job is done)");
+});
