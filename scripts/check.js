@@ -49,13 +49,14 @@ function changedFiles(cwd, base) {
 
 /**
  * Returns the fast tests of the file's module, and those that import the file directly. Most files
- * are indirectly imported by every test that starts a node, which would take too long.
+ * are indirectly imported by every test that starts a node, which would take too long. For a
+ * document, it returns the tests that name any document.
  * `fastTests` maps the path of each fast test to its text.
  */
 function findRelatedTests(file, fastTests) {
-  if (file.endsWith('.md')) return [];
   if (fastTests.has(file)) return [file];
   const paths = [...fastTests.keys()];
+  if (file.endsWith('.md')) return paths.filter((path) => /\.md\b/.test(fastTests.get(path)));
   const ownTests = paths.filter((path) => path.startsWith(`test/${MODULE.exec(file)?.[1]}/`));
   if (ownTests.length === 0 && SHARED_FILE.test(file)) return paths;
   const endOfImport = `/${file.replace(/^test\/|\.[jt]sx?$/g, '')}'`;

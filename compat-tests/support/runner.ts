@@ -2,7 +2,7 @@
 
 import { stopKafkaTools } from './apache-kafka';
 import { startOttla, takeCrashes, temporaryDir } from './ottla';
-import { sampleVariants } from './sample';
+import { keepOneVariantPerMatrix } from './sample';
 import type { AnySuite, Counts, Selectable, SharedBrokerSuite, SuiteOptions } from './suite';
 import { withTimeout } from './timeout';
 
@@ -52,7 +52,7 @@ function withSampledTests(
   say: Say,
 ): AnySuite[] {
   const all = parts.flatMap((part): readonly Selectable[] => ('cases' in part ? part.cases : []));
-  const kept = new Set(sampleVariants(all, seed, say));
+  const kept = new Set(keepOneVariantPerMatrix(all, seed, say));
   return parts.flatMap((part) => {
     if (!('cases' in part)) return [part];
     const cases = part.cases.filter((one) => kept.has(one));

@@ -22,7 +22,7 @@ export function sample<Item>(
 }
 
 /** Keeps one long variant of each matrix, and all other tests. Without a seed, it keeps all. */
-export function sampleVariants<Test extends Selectable>(
+export function keepOneVariantPerMatrix<Test extends Selectable>(
   tests: readonly Test[],
   seed: string | undefined,
   print: (line: string) => void,
@@ -44,5 +44,5 @@ export function selectTests<Test extends Selectable>(
     ({ name, isLong }) => new RegExp(only).test(name) && (includesLong || !isLong),
   );
   // Such a suite prints the name of each test that it runs.
-  return sampleVariants(wanted, sampleSeed, () => undefined);
+  return keepOneVariantPerMatrix(wanted, sampleSeed, () => undefined);
 }

@@ -34,7 +34,7 @@ const FAST_TESTS = new Map([
   [SERVER, ''],
   [BROKER, "import '../../src/server/imported'; import '../server/support/node';"],
   [HTTP, "require('../../../scripts/imported');"],
-  [METRICS, ''],
+  [METRICS, "read('docs/a.md');"],
   [WEB, ''],
 ]);
 
@@ -46,7 +46,7 @@ test.each([
   ['web/a.tsx', [WEB]],
   [BROKER, [BROKER]],
   ['scripts/imported.js', [HTTP]],
-  ['src/server/README.md', []],
+  ['src/server/README.md', [METRICS]],
   ['examples/a.js', []],
   ...['src/index.ts', 'test/support/a.ts', 'test/stories/groups/a.story', 'package.json'].map(
     (file): [string, string[]] => [file, [...FAST_TESTS.keys()]],

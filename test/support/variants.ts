@@ -1,4 +1,5 @@
 /** Lets `.ci/run` save time on slow tests that repeat one check with several variants. */
+import { basename } from 'node:path';
 import { sample } from '../../compat-tests/support/sample';
 
 /**
@@ -12,7 +13,9 @@ export function sampleVariants<Variant>(
   variants: readonly Variant[],
   count: number,
 ): readonly Variant[] {
-  return sample('variants', variants, count, process.env.TEST_SAMPLE, () => {});
+  // With one name for all files, a seed could leave out the variants with a cluster in all of them.
+  const name = basename(expect.getState().testPath ?? '');
+  return sample(name, variants, count, process.env.TEST_SAMPLE, () => {});
 }
 
 /** A sample cannot promise what all variants do together, such as to reach a rare state. */

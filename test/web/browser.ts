@@ -5,7 +5,7 @@ import { type Browser, type BrowserContext, chromium, type Page } from 'playwrig
 import { findChromium } from '../../compat-tests/support/chromium';
 import { ROOT } from '../support/root';
 import { skipIf } from '../support/skip';
-import { sampleVariants } from '../support/variants';
+import { isSampling } from '../support/variants';
 
 /** Only for tests that hang. */
 const TIMEOUT_MS = Number(process.env.BROWSER_TIMEOUT_MS ?? 120_000);
@@ -80,10 +80,10 @@ export const clipboardOf = (page: Page): Promise<string> =>
 
 /**
  * Runs axe-core on the page as it is now, in the light and the dark theme. That takes one to two
- * seconds of CPU time, so a sample has only every second of these checks.
+ * seconds of CPU time, so a sample has only every second of these checks, from the first on.
  */
 export async function expectAccessible(page: Page): Promise<void> {
-  if (!sampleVariants([0, 1], 1).includes(accessibilityChecks++ % 2)) return;
+  if (isSampling() && accessibilityChecks++ % 2 === 1) return;
   if (!(await page.evaluate('"axe" in window'))) await page.evaluate(axe.source);
   for (const colorScheme of SCHEMES) {
     await page.emulateMedia({ colorScheme });

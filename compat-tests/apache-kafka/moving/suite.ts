@@ -64,11 +64,11 @@ class Move {
     process.stdout.write(`  ${await this.#tell('check', /^checked .*\n/m)}`);
   }
 
-  /** Replaces all nodes with `kind`, and then moves them back. In a sample, only one moves. */
+  /** Replaces all nodes with `kind`, and then moves them back. In a sample, one node moves back. */
   async roundTrip(guide: Guide, nodes: readonly Node[], kind: Kind): Promise<void> {
-    const moving = sample('nodes that move', nodes, 1, this.sampleSeed);
-    await this.#replace(guide, nodes, moving, kind);
-    await this.#replace(guide, nodes, moving, kind === 'Kafka' ? 'ottla' : 'Kafka');
+    await this.#replace(guide, nodes, nodes, kind);
+    const returning = sample('nodes that move back', nodes, 1, this.sampleSeed);
+    await this.#replace(guide, nodes, returning, kind === 'Kafka' ? 'ottla' : 'Kafka');
   }
 
   /** The clients must make progress while each of the `replaced` nodes is down, and afterwards. */
