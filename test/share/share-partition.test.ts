@@ -2,8 +2,12 @@
  * The states of records on the leader: examples from Kafka 4.4, and random runs against a model.
  */
 import { ApiError, Errors } from '../../src/protocol/errors';
-import { type Acknowledgement, readAcknowledgements } from '../../src/share/acknowledgements';
-import type { StateBatch } from '../../src/share/persister';
+import {
+  type Acknowledgement,
+  type OffsetRange,
+  readAcknowledgements,
+} from '../../src/share/acknowledgements';
+import type { DeadLetterRange, StateBatch } from '../../src/share/persister';
 import { ACKNOWLEDGE_TYPES, type AcknowledgeType } from '../../src/share/record-state';
 import type { ShareRules } from '../../src/share/rules';
 import { type AcquireRequest, type LogSpan, SharePartition } from '../../src/share/share-partition';
@@ -40,6 +44,8 @@ class Leader {
   readonly records: SharePartition;
   readonly rules: ShareRules;
   readonly log: readonly LogSpan[];
+  /** What `onGivenUp` has reported. */
+  readonly givenUp: OffsetRange[] = [];
   nowMs = 0;
 
   constructor(
@@ -50,7 +56,9 @@ class Leader {
   ) {
     this.log = logOf(sizes);
     this.rules = { ...RULES, ...rules };
-    this.records = new SharePartition(start, state, this.rules);
+    this.records = new SharePartition(start, state, this.rules, ({ firstOffset, lastOffset }) =>
+      this.givenUp.push({ firstOffset, lastOffset }),
+    );
   }
 
   acquire(asked: Partial<AcquireRequest> = {}) {
@@ -133,6 +141,28 @@ describe('acquiring', () => {
     expect(new Leader([10, 10], {}, 3, state).fetch()).toBe('3-4:1 7-8:1 9-11:2 12-19:1');
   });
 
+  test.each([
+    [2, 100, 1],
+    [3, 100, 2],
+    [4, 100, 6],
+    [7, 100, 11],
+    [500, 13, 12],
+    [500, 10, 7],
+  ])('for %i records and a window of %i, the log is read up to %i', (count, windowSize, last) => {
+    const state = [stored(3, 5, ACKNOWLEDGED, 1), stored(8, 9, ARCHIVED, 1)];
+    const { records, rules } = new Leader([20], { windowSize }, 0, state);
+    expect(records.lastWantedOffset(count, rules)).toBe(last);
+  });
+
+  test('only records that were read are delivered, and a redelivery ends with its batch', () => {
+    const leader = new Leader([4, 4, 4], {}, 0, [stored(0, 11, AVAILABLE, 1)]);
+    expect(leader.fetch({ maxRecords: 1 })).toBe('0-3:2');
+    const request = { memberId: 'a', maxRecords: 500, isExact: true, batchSize: 500 };
+    expect(leader.records.acquire(leader.log.slice(1, 2), request, leader.rules, 0)).toEqual([
+      { firstOffset: 4, lastOffset: 7, deliveryCount: 2 },
+    ]);
+  });
+
   test('skipped offsets are archived, also if they were available before', () => {
     const leader = new Leader([-5, 2, -1_000_000_000, 2], {}, 0, [stored(0, 3, AVAILABLE, 1)]);
     expect(leader.fetch()).toBe('5-6:1 1000000007-1000000008:1');
@@ -154,6 +184,45 @@ describe('acknowledging', () => {
     expect(leader.records.startOffset).toBe(0);
     leader.records.finishWrite(true);
     expect(leader.records.startOffset).toBe(6);
+  });
+
+  test('a start offset is still written after the write of a higher one has failed', () => {
+    const leader = new Leader([10]);
+    leader.fetch();
+    leader.say('accept', 0, 5);
+    leader.write(false);
+    expect(leader.write()).toBeUndefined();
+    leader.records.skipTo(3);
+    expect([leader.write()?.startOffset, leader.write()]).toEqual([3, undefined]);
+  });
+
+  test('records that are acquired before their release is written are stored as released', () => {
+    const leader = new Leader([4]);
+    leader.fetch();
+    leader.records.release('a', leader.rules);
+    expect(leader.fetch({ maxRecords: 2, isExact: true })).toBe('0-1:2');
+    const stateBatches = [stored(0, 1, AVAILABLE, 1), stored(2, 3, AVAILABLE, 1)];
+    expect(leader.write()?.stateBatches).toEqual(stateBatches);
+  });
+
+  test('only a request that does more than renew waits for a write', () => {
+    const leader = new Leader([4]);
+    leader.fetch();
+    const needsWrite = (...types: AcknowledgeType[]) => {
+      const all = types.map((type, at) => ({ type, firstOffset: at, lastOffset: at }));
+      return leader.records.acknowledge('a', all, leader.rules, 0);
+    };
+    expect([needsWrite('renew'), needsWrite('renew', 'accept')]).toEqual([false, true]);
+  });
+
+  test('a lock ends at its deadline, also before its timer has run', () => {
+    const leader = new Leader([4]);
+    leader.fetch();
+    leader.nowMs = RULES.lockDurationMs - 1;
+    expect(leader.say('accept', 0, 0)).toBe(Errors.NONE);
+    leader.nowMs += 1;
+    expect(leader.say('accept', 1, 1)).toBe(Errors.INVALID_RECORD_STATE);
+    expect(leader.records.expireLocks(leader.rules, leader.nowMs)).toBe(3);
   });
 
   test('errors are those of Kafka', () => {
@@ -228,6 +297,8 @@ interface ModelRecord {
   /** The outcome of an acknowledgement that is not stored yet. */
   next: ModelRecord['state'] | undefined;
   isSent: boolean;
+  /** Why the record has failed, or will have failed when `next` is stored. */
+  cause?: DeadLetterRange['cause'] | undefined;
 }
 
 test('random runs agree with a model that has one entry for each record', () => {
@@ -264,8 +335,18 @@ function runAgainstModel(draw: (bound: number) => number): void {
   const released = ({ count }: ModelRecord) =>
     count < rules.deliveryCountLimit ? 'available' : givenUp;
   const isLocked = ({ state, next }: ModelRecord) => state === 'acquired' && next === undefined;
-  const expire = (nowMs: number): void => {
-    for (const one of model) if (isLocked(one) && one.untilMs <= nowMs) one.state = released(one);
+  const causeOfRelease = (one: ModelRecord): ModelRecord['cause'] =>
+    released(one) === 'available' ? undefined : 'delivery-limit';
+  /** The offsets that have failed in the current step. */
+  const failed: number[] = [];
+  /** Returns how many locks have expired. */
+  const expire = (nowMs: number): number => {
+    const expired = model.filter((one) => isLocked(one) && one.untilMs <= nowMs);
+    for (const one of expired) {
+      Object.assign(one, { state: released(one), cause: causeOfRelease(one) });
+      if (one.cause !== undefined) failed.push(model.indexOf(one));
+    }
+    return expired.length;
   };
   let write: ReturnType<SharePartition['takeWrite']>;
   /** The offsets that a new leader would not deliver, and those that it must not. */
@@ -311,6 +392,8 @@ function runAgainstModel(draw: (bound: number) => number): void {
       if (type === 'renew') one.untilMs = leader.nowMs + rules.lockDurationMs;
       else if (type === 'release') one.next = released(one);
       else one.next = type === 'reject' ? givenUp : 'finished';
+      if (type === 'release') one.cause = causeOfRelease(one);
+      if (type === 'reject') one.cause = 'rejected';
     }
   };
 
@@ -329,6 +412,8 @@ function runAgainstModel(draw: (bound: number) => number): void {
     model.forEach((one, offset) => {
       if (!one.isSent) return;
       if (isStored) one.state = one.next ?? one.state;
+      else one.cause = undefined;
+      if (one.cause !== undefined) failed.push(offset);
       if (isStored && one.state !== 'available') confirmed.add(offset);
       Object.assign(one, { next: undefined, isSent: false });
     });
@@ -351,20 +436,21 @@ function runAgainstModel(draw: (bound: number) => number): void {
   const others = [
     (memberId: string) => {
       records.release(memberId, rules);
-      for (const one of model) if (one.owner === memberId) one.untilMs = -1;
-      expire(-1);
+      for (const one of model) if (one.owner === memberId) one.untilMs = -Infinity;
+      expire(-Infinity);
     },
     () => {
       leader.nowMs += draw(700);
-      records.expireLocks(rules, leader.nowMs);
-      expire(leader.nowMs);
+      same(records.expireLocks(rules, leader.nowMs), expire(leader.nowMs));
     },
     () => {
       const dead = records.takeDeadLetterRanges();
       records.archive(dead);
-      for (const one of dead.flatMap(offsetsOf).map(at)) {
-        same(one.state, 'archiving');
-        one.state = 'finished';
+      for (const range of dead) {
+        for (const one of offsetsOf(range).map(at)) {
+          same([one.state, one.cause, one.count], ['archiving', range.cause, range.deliveryCount]);
+          one.state = 'finished';
+        }
       }
     },
     () => {
@@ -384,7 +470,21 @@ function runAgainstModel(draw: (bound: number) => number): void {
       records.locks.flatMap((lock) => offsetsOf(lock).map((offset) => [offset, lock.memberId])),
       model.flatMap((one, offset) => (isLocked(one) ? [[offset, one.owner]] : [])),
     );
+    same(leader.givenUp.splice(0).flatMap(offsetsOf), failed.splice(0));
+    same(records.nextExpiryMs, Math.min(...model.filter(isLocked).map(({ untilMs }) => untilMs)));
+    same(
+      records.holdsAny('member-0'),
+      model.some(({ state, owner }) => state === 'acquired' && owner === 'member-0'),
+    );
   }
+  // When all changes are stored, each failed record is due for its dead letter.
+  if (write !== undefined) startOrFinishWrite();
+  leader.write();
+  const archiving = ({ state, next }: ModelRecord) => (next ?? state) === 'archiving';
+  same(
+    records.takeDeadLetterRanges().flatMap(offsetsOf),
+    model.flatMap((one, offset) => (archiving(one) ? [offset] : [])),
+  );
 }
 
 test('acknowledgements cannot split a huge batch into any number of ranges', () => {

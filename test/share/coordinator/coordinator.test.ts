@@ -195,6 +195,8 @@ describe('records', () => {
     const { coordinator, now } = new Story().initialize().initialize(OTHER);
     expect(coordinator.handle('readSummary', OTHER, {}, 1 as Ticket, now).readsAt).toBe(1);
     expect(coordinator.firstNeededOffset(1 as Ticket).readsAt).toBe(1);
+    const fenced = change({ stateEpoch: 0 });
+    expect(coordinator.handle('write', OTHER, fenced, 1 as Ticket, now).readsAt).toBe(1);
   });
 });
 
@@ -210,6 +212,38 @@ describe('errors', () => {
     const fenced = { errorCode: Errors.FENCED_LEADER_EPOCH };
     expect(story.call('write', change({ leaderEpoch: 2 }))).toMatchObject(fenced);
     expect(story.initialize().call('read', { leaderEpoch: 2 })).toMatchObject(fenced);
+    expect(story.call('write', change({ leaderEpoch: 2 }))).toMatchObject(fenced);
+    // The reset has stored the epoch 0, so the current leader stores its own again.
+    story.call('read', { leaderEpoch: 3 });
+    expect(story.call('readSummary', {})).toMatchObject({ leaderEpoch: 3 });
+  });
+
+  test.each([0, 500])('with %i updates per snapshot, each record keeps both fences', (updates) => {
+    const story = new Story(updates).initialize(KEY, 2);
+    story.call('read', { leaderEpoch: 3 });
+    story.initialize(KEY, 4);
+    const progress = { startOffset: 5, deliveryCompleteCount: 2 };
+    const stateBatches = [batch(6, 7)];
+    const write = (stateEpoch: number, leaderEpoch: number) =>
+      story.call('write', { ...progress, stateBatches, stateEpoch, leaderEpoch });
+    expect([write(9, 3), write(4, 3)]).toEqual([STORED, STORED]);
+    expect([write(4, 2), write(3, 3)]).toMatchObject([
+      { errorCode: Errors.FENCED_LEADER_EPOCH },
+      { errorCode: Errors.FENCED_STATE_EPOCH },
+    ]);
+    // A new leader changes nothing but the leader epoch.
+    for (const leaderEpoch of [7, 8]) {
+      const state = { stateEpoch: 4, startOffset: 5, stateBatches };
+      expect(story.call('read', { leaderEpoch })).toEqual(state);
+    }
+    expect(story.call('readSummary', {})).toEqual({ ...progress, stateEpoch: 4, leaderEpoch: 8 });
+  });
+
+  test.each(['read', 'write'] as const)('%s fails for the state of a deleted topic', (name) => {
+    const story = new Story().initialize();
+    story.hasTopic = false;
+    const unknown = { errorCode: Errors.UNKNOWN_TOPIC_OR_PARTITION };
+    expect([story.call(name, change()), story.log.length]).toMatchObject([unknown, 1]);
   });
 
   const { INVALID_REQUEST: INVALID, FENCED_STATE_EPOCH, UNKNOWN_TOPIC_OR_PARTITION } = Errors;
@@ -253,7 +287,9 @@ describe('pruning', () => {
   test('an idle share partition gets one new snapshot, so that the log can be cut', () => {
     const story = new Story().initialize().initialize(OTHER);
     story.call('write', change({ stateBatches: [batch(3, 4)] }));
-    expect(story.fire('cold-snapshots').records).toEqual([]);
+    const next = { kind: 'set-timer', name: 'cold-snapshots', atMs: story.timeMs + COLD_MS };
+    expect(story.coordinator.onLoaded(story.now).effects).toContainEqual(next);
+    expect(story.fire('cold-snapshots')).toMatchObject({ records: [], effects: [next] });
     expect(story.coordinator.state.firstNeededOffset).toBe(0);
     story.timeMs += COLD_MS;
     const value = { snapshotEpoch: 1, createTimestamp: 1_000, writeTimestamp: story.timeMs };
@@ -264,6 +300,14 @@ describe('pruning', () => {
     expect(story.coordinator.state.firstNeededOffset).toBe(3);
     story.timeMs += COLD_MS;
     expect(story.fire('cold-snapshots').records).toEqual([]);
+  });
+
+  test('a snapshot from the future counts as old, because the clock was wrong', () => {
+    const story = new Story();
+    story.timeMs += COLD_MS;
+    story.initialize().call('write', change());
+    story.timeMs -= COLD_MS;
+    expect(story.fire('cold-snapshots').records).toHaveLength(1);
   });
 
   test('the log from any first needed offset on gives the same state as the whole log', () => {
@@ -283,6 +327,7 @@ describe('pruning', () => {
 
   test('the state of a deleted topic is removed in parts, and then keeps no record (KAFKA-19695)', () => {
     const story = new Story().initialize().initialize(OTHER);
+    expect(story.fire(CLEANUP_TIMER).records).toEqual([]);
     story.hasTopic = false;
     const again = { kind: 'set-timer', name: CLEANUP_TIMER, atMs: story.timeMs };
     expect(story.coordinator.onLoaded(story.now).effects).toContainEqual(again);
