@@ -4,6 +4,7 @@ import { WorkerLostError } from '../../../src/platform/workers/worker-lost-error
 import { CreateTopics, Produce } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import { walkBatches } from '../../../src/protocol/records/batches';
+import { buildBatch } from '../../../src/protocol/records/builder';
 import { type BatchRecord, readAllRecords } from '../../../src/protocol/records/record';
 import type { DeadLetterRange } from '../../../src/share/persister';
 import { config, level } from '../../metadata/record-builders';
@@ -82,6 +83,19 @@ describe('a topic on this broker', () => {
     await world.outcome(Promise.all(writes));
     expect(valuesOf(lettersIn(1))).toEqual(Array.from({ length: 600 }, (_, at) => String(at)));
     expect(counters).toMatchObject({ deadLetters: 600, lostDeadLetters: 0 });
+  });
+
+  test('gets copies of records that need several reads, with the current time', async () => {
+    const { node, world, write, lettersIn } = await start({ name: 'dlq.t' });
+    for (const size of [200_001, 200_002]) {
+      const records = buildBatch([{ timestamp: 0, value: Buffer.alloc(size) }]);
+      node.partition().appendAsLeader(records, true);
+    }
+    const nowMs = node.broker.machine.clock.wallMs();
+    await world.outcome(write(range(9, 11)));
+    const letters = lettersIn();
+    expect(letters.map(({ value }) => value?.length)).toEqual([1, 200_001, 200_002]);
+    expect([letters[0]?.timestamp, node.warnings]).toEqual([nowMs, []]);
   });
 
   test('gets no copies unless the group wants them and the log still has them', async () => {

@@ -11,7 +11,7 @@ import {
 } from '../../../src/protocol/apis';
 import { EncodingError, Errors } from '../../../src/protocol/errors';
 import { coordinatorKey } from '../../../src/share/persister';
-import { rejectWith, ShareBroker, unreachable } from '../../server/support/share-broker';
+import { batch, rejectWith, ShareBroker, unreachable } from '../../server/support/share-broker';
 
 const STORED = { isStored: true };
 const BATCH = { firstOffset: 17, lastOffset: 18, deliveryState: 2, deliveryCount: 3 };
@@ -305,6 +305,20 @@ describe('many summaries', () => {
     const summaries = await world.outcome(share.summaries.readSummaries([...keysOf(node), key]));
     expect([readSummary.mock.calls.length, summaries.at(-1)]).toEqual([250, failure]);
   });
+
+  test.each([
+    ['of another coordinator', Errors.NETWORK_EXCEPTION, 0],
+    ['that concerns one key', Errors.UNKNOWN_TOPIC_OR_PARTITION, 1],
+  ] as const)('are read after an error %s', async (_, errorCode, partition) => {
+    const topics = [{ name: SHARE_STATE_TOPIC, partitions: 2, replicas: [2], leader: 2 }];
+    const { key, world, share } = await start({}, topics);
+    const readSummary = jest.spyOn(share.summaries, 'readSummary');
+    const keys = [...many(250, { ...key, partition }), key];
+    const failure = { errorCode, errorMessage: null };
+    for (let count = 0; count < 250; count++) readSummary.mockResolvedValueOnce(failure);
+    const summaries = await world.outcome(share.summaries.readSummaries(keys));
+    expect(summaries.at(-1)).toMatchObject({ startOffset: 10 });
+  });
 });
 
 describe('a coordinator on this broker', () => {
@@ -370,6 +384,14 @@ describe('a coordinator on this broker', () => {
     await node.elect(SHARE_STATE_TOPIC, 0, 1);
     await world.advance(200);
     expect(log.startOffset).toBe(0);
+  });
+
+  test('stores a state that is larger than max.message.bytes', async () => {
+    const settings = { 'max.message.bytes': '300' };
+    const { key, world, persister } = await start({}, [{ name: SHARE_STATE_TOPIC, settings }]);
+    await world.outcome(persister.initialize(key, 4, 10));
+    const stateBatches = Array.from({ length: 30 }, (_, at) => batch(20 + 2 * at, 20 + 2 * at));
+    expect(await world.outcome(persister.write(key, { ...CHANGE, stateBatches }))).toEqual(STORED);
   });
 
   test('ends its terms when the broker stops', async () => {

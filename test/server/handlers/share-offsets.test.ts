@@ -38,6 +38,13 @@ test('added partitions start at 0, and a topic that is created again gets new st
   await group.write(1);
   expect(partitionsOf(await group.heartbeat('A', 5, ['t']))).toEqual([0]);
   expect(await group.offsets()).toEqual(['t-0: start 1, lag 0']);
+
+  // One change can have both an added partition and a new topic.
+  await group.grow(2);
+  await group.write(2, 1);
+  await group.node.createTopic('u');
+  await group.join('B', ['t', 'u']);
+  expect((await group.offsets()).slice(1)).toEqual(['t-1: start 0, lag 2', 'u-0: start 0, lag 0']);
 });
 
 test('a failed initialization is repeated with a higher epoch, and starts at the end', async () => {
@@ -81,9 +88,38 @@ test('a reset waits for the initialization before it, which therefore cannot und
   expect(await group.offsets()).toEqual(['t-0: start 2, lag 3']);
 });
 
+test('deletions wait for the reset before them, which therefore cannot undo them', async () => {
+  const group = await ShareGroupNode.start();
+  const { world } = group.node;
+  const { groupStates, persister } = servicesOf(group).share;
+  const topicId = idOf(group, 't');
+  const topics = [{ topicId, topicName: 't', partitions: [0] }];
+  const initialize = persister.initialize.bind(persister);
+  jest.spyOn(persister, 'initialize').mockImplementation(async (...args) => {
+    await servicesOf(group).clock.sleep(100);
+    return initialize(...args);
+  });
+  const deletions = [
+    () => groupStates.deleteTopics(groupId, [topicId]),
+    () => groupStates.deleteGroup(groupId),
+  ];
+  for (const deleteState of deletions) {
+    const reset = groupStates.reset(groupId, topics, new Map([[topicId, new Map([[0, 0]])]]));
+    expect(groupStates.isIdle).toBe(false);
+    await world.outcome(Promise.all([reset, deleteState()]));
+    expect(await group.offsets([0])).toEqual(['t-0: start -1, lag -1']);
+  }
+});
+
 test('only an empty group lets its offsets be changed or deleted', async () => {
   const group = await ShareGroupNode.start();
   await group.write(5);
+  expect(await group.deleteOffsets()).toBe('GROUP_ID_NOT_FOUND');
+  const unnamed = { groupId: '', topics: [] };
+  expect(nameOf(await group.node.ask(AlterShareGroupOffsets, 0, unnamed))).toBe('INVALID_GROUP_ID');
+  expect(nameOf(await group.node.ask(DeleteShareGroupOffsets, 0, unnamed))).toBe(
+    'INVALID_GROUP_ID',
+  );
   expect(await group.alter(2n)).toBe('NONE');
   expect(await group.describe()).toMatchObject({ groupState: 'Empty' });
   await group.join();
@@ -220,6 +256,16 @@ test('the lag omits finished records, and each partition reports its own error',
       { partitionIndex: 2, errorCode: Errors.OFFSET_NOT_AVAILABLE, lag: -1 },
     ],
   });
+
+  // The log can be shorter than the state, and Kafka 4.1 has stored no count.
+  const uncounted = { ...summary, deliveryCompleteCount: -1 };
+  jest.spyOn(share.summaries, 'readSummaries').mockResolvedValue([uncounted, summary]);
+  expect(await group.offsets([0, 1])).toEqual(['t-0: start 5, lag -1', 't-1: start 5, lag 0']);
+
+  // The group can still have the state of an earlier topic with this name.
+  const earlier = [{ topicId: ZERO_UUID, topicName: 't', partitions: [0] }];
+  jest.spyOn(servicesOf(group).groups, 'request').mockResolvedValueOnce(earlier);
+  expect(await group.offsets()).toEqual([]);
 
   const all = { groupId, topics: null };
   const moved = new ApiError(Errors.NOT_COORDINATOR);

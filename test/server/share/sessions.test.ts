@@ -1,6 +1,8 @@
 /** The limits of share sessions, and how users and connections divide them. */
 import { ZERO_UUID } from '../../../src/base/ids';
-import type { ShareSession } from '../../../src/server/share/sessions';
+import { silentLogger } from '../../../src/platform/logging/logger';
+import type { RequestContext } from '../../../src/server/context';
+import { type ShareSession, ShareSessions } from '../../../src/server/share/sessions';
 import { MAX_SESSIONS, SessionClients } from './session-clients';
 
 const connections = (user: string, from: number) =>
@@ -56,4 +58,41 @@ test('a member can open its session again at the limit, and its epoch wraps arou
   session.epoch = 0x7fffffff;
   expect(sessions.continue('g', session.memberId, 0x7fffffff).epoch).toBe(1);
   expect(() => sessions.continue('other', session.memberId, 1)).toThrow();
+});
+
+test('each pair of ids has its own session, and only the right epoch is used up', () => {
+  const sessions = new ShareSessions(silentLogger);
+  const listeners = new Set<() => void>();
+  const context = {
+    session: { principal: { type: 'User', name: 'alice' }, connectionId: 1 },
+    onClosed: (listener: () => void) => {
+      listeners.add(listener);
+      return () => listeners.delete(listener);
+    },
+  } as unknown as RequestContext;
+  const [first, second] = [
+    sessions.open('bc', 'a', context, 9),
+    sessions.open('c', 'ab', context, 9),
+  ];
+  expect([sessions.size, listeners.size]).toEqual([2, 2]);
+  for (const epoch of [0, 2, -2]) expect(() => sessions.continue('bc', 'a', epoch)).toThrow();
+  expect(sessions.continue('bc', 'a', 1)).toBe(first);
+  expect(() => sessions.continue('bc', 'a', 1)).toThrow();
+  expect([first?.epoch, second?.epoch]).toEqual([2, 1]);
+  sessions.closeAll();
+  expect([sessions.size, listeners.size]).toEqual([0, 0]);
+});
+
+test('a reopened session starts empty, and a closed one cannot close its successor', () => {
+  const clients = new SessionClients();
+  const { sessions } = clients;
+  const session = clients.open('alice 1', 'a') as ShareSession;
+  sessions.add(session, { topicId: ZERO_UUID, partition: 0 }, 2);
+  sessions.continue('g', 'a', 1);
+  clients.open('alice 1', 'a');
+  expect([session.epoch, session.partitions.size]).toEqual([1, 0]);
+  sessions.close(session);
+  const successor = clients.open('alice 1', 'a') as ShareSession;
+  sessions.close(session);
+  expect([sessions.isOpen(session), sessions.isOpen(successor)]).toEqual([false, true]);
 });
