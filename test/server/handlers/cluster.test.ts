@@ -219,6 +219,16 @@ describe('Metadata', () => {
     expect(await codes(5)).toEqual(['LEADER_NOT_AVAILABLE']);
   });
 
+  test('a partition has its leader epoch, and its replicas in their order', async () => {
+    const node = new Node();
+    node.controller.createTopic('t', [2, 1]);
+    node.controller.heartbeat(2, { wantFence: true });
+    const partitions = [
+      { leaderId: 1, leaderEpoch: 1, replicaNodes: [2, 1], isrNodes: [1], offlineReplicas: [2] },
+    ];
+    expect((await metadata(node, byName('t'), 9)).topics).toMatchObject([{ partitions }]);
+  });
+
   test('version 0 omits offline replicas and returns REPLICA_NOT_AVAILABLE', async () => {
     const node = new Node();
     node.controller.createTopic('t', [1, 2]);

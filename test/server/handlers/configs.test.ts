@@ -78,7 +78,34 @@ test('a setting of one listener has the type of the general setting, which is it
   expect(configs.get('listener.name.plaintext.plain.sasl.jaas.config')).toMatchObject({
     value: null,
     isSensitive: true,
+    synonyms: [{ value: null }],
   });
+});
+
+test('each topic of a request has its own values, and appears once with all its keys', async () => {
+  const node = await WholeNode.start();
+  await node.createTopic('a', { 'flush.ms': '1' });
+  await node.createTopic('b', { 'retention.ms': '2' });
+  await alter(node, BROKER, '', ['log.flush.interval.ms', 0, '3'], ['log.retention.ms', 0, '4']);
+  await alter(node, BROKER, '1', ['log.retention.ms', 0, '5']);
+  const resource = (resourceName: string, ...configurationKeys: string[]) => ({
+    resourceType: TOPIC,
+    resourceName,
+    configurationKeys,
+  });
+  const resources = [
+    resource('a', 'flush.ms'),
+    resource('b', 'flush.ms', 'retention.ms'),
+    resource('a', 'retention.ms'),
+  ];
+  const { results } = await node.ask(DescribeConfigs, 4, { resources });
+  const values = results.map(({ configs }) =>
+    configs.map(({ name, value, configSource }) => `${name}=${value} from ${configSource}`),
+  );
+  expect(values).toEqual([
+    ['flush.ms=1 from 1', 'retention.ms=5 from 2'],
+    ['flush.ms=3 from 3', 'retention.ms=2 from 1'],
+  ]);
 });
 
 type Change = readonly [name: string, operation: number, value: string | null];
@@ -162,6 +189,22 @@ describe('dynamic settings of brokers', () => {
     expect(await alter(await WholeNode.start(), BROKER, name, change)).toBe(response);
   });
 
+  test('a change is checked together with the settings that exist', async () => {
+    const node = await WholeNode.start();
+    const set = (resourceName: string, name: string, value: string) =>
+      alter(node, BROKER, resourceName, [name, SET, value]);
+    expect(await set('1', 'num.io.threads', '3')).toMatch('at least half the current value 8');
+    expect(await set('1', 'num.io.threads', '16')).toBe('NONE');
+    expect(await set('1', 'num.io.threads', '32')).toBe('NONE');
+    expect(await alter(node, BROKER, '1', ['num.io.threads', DELETE, null])).toMatch('value 32');
+    // The setting of the broker hides the one for all brokers.
+    expect(await set('', 'num.io.threads', '2')).toBe('NONE');
+    expect(await set('1', 'max.connections', '0')).toMatch('Invalid max.connections 0');
+    expect(await set('1', 'max.connections.per.ip', '0')).toMatch('can be set to zero only if');
+    expect(await set('1', 'max.connections.per.ip.overrides', '10.0.0.9:5')).toBe('NONE');
+    expect(await set('1', 'max.connections.per.ip', '0')).toBe('NONE');
+  });
+
   test('limits of connections apply at once', async () => {
     const node = await WholeNode.start();
     const connect = async (): Promise<RawClient> => {
@@ -194,6 +237,10 @@ describe('broker loggers', () => {
       log.info('something happened');
       return node.machine.lines.length > count;
     };
+    const configs = [{ name: API_LOGGER, configOperation: 0, value: 'ERROR' }];
+    const resources = [{ resourceType: BROKER_LOGGER, resourceName: '1', configs }];
+    await node.ask(IncrementalAlterConfigs, 1, { resources, validateOnly: true });
+    expect(isLogged()).toBe(true);
     expect(await alter(node, BROKER_LOGGER, '1', [API_LOGGER, 0, 'ERROR'])).toBe('NONE');
     expect((await levelsOf(node)).get(API_LOGGER)).toBe('ERROR');
     expect(isLogged()).toBe(false);

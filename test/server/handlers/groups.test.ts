@@ -14,6 +14,7 @@ import { OffsetDelete } from '../../../src/protocol/apis/offset-delete';
 import { OffsetFetch } from '../../../src/protocol/apis/offset-fetch';
 import { SyncGroup } from '../../../src/protocol/apis/sync-group';
 import { Errors } from '../../../src/protocol/errors';
+import { testSettings } from '../../support/settings';
 import { idOf, NODE_ID } from '../support/data-broker';
 import { GroupBroker, OFFSETS_TOPIC } from '../support/group-broker';
 
@@ -39,6 +40,13 @@ describe('FindCoordinator', () => {
     expect(node.broker.publisher.image.topicByName(OFFSETS_TOPIC)?.partitions.length).toBe(4);
   });
 
+  test('with ottla.strict creates the topic, but lets the first request fail', async () => {
+    const node = await GroupBroker.start([READ]);
+    Object.assign(node.broker.services, { settings: testSettings({ 'ottla.strict': true }) });
+    const find = async () => (await node.ask(FindCoordinator, 3, { key: 'g' })).errorCode;
+    expect([await find(), await find()]).toEqual([Errors.COORDINATOR_NOT_AVAILABLE, Errors.NONE]);
+  });
+
   test('finds several coordinators at once since version 4', async () => {
     const node = await start();
     const found = await node.ask(FindCoordinator, 6, { keyType: 0, coordinatorKeys: ['a', 'b'] });
@@ -47,6 +55,19 @@ describe('FindCoordinator', () => {
       { key: 'b', nodeId: 1, host: 'node', port: 9092, errorCode: 0, errorMessage: '' },
     ]);
     expect(node.created).toBe(0);
+  });
+
+  test('returns the leader of the partition of each key, unless it is fenced', async () => {
+    const node = await start();
+    const partitionId = node.groups.partitionFor('b') ?? -1;
+    const change = { topicId: node.broker.idOf(OFFSETS_TOPIC), partitionId, leader: 2 };
+    await node.broker.publishImage([metadataRecord('PartitionChangeRecord', 0, change)]);
+    const find = async () =>
+      (await node.ask(FindCoordinator, 6, { coordinatorKeys: ['a', 'b'] })).coordinators;
+    expect(await find()).toMatchObject([{ nodeId: 1 }, { nodeId: 2, host: 'other' }]);
+    await node.broker.publishImage([metadataRecord('FenceBrokerRecord', 0, { id: 2, epoch: 12 })]);
+    const notAvailable = { errorCode: Errors.COORDINATOR_NOT_AVAILABLE };
+    expect(await find()).toMatchObject([{ nodeId: 1 }, notAvailable]);
   });
 
   test('rejects share groups and unknown types', async () => {

@@ -4,8 +4,10 @@
  * (KIP-890) they change nothing. With version 1 they do the same as in Kafka
  * (docs/reference/differences.md).
  */
+import { deferred } from '../../../src/base/deferred';
 import { metadataRecord } from '../../../src/metadata/records/metadata-record';
 import { EndTxn } from '../../../src/protocol/apis/end-txn';
+import { TxnOffsetCommit } from '../../../src/protocol/apis/txn-offset-commit';
 import { Errors } from '../../../src/protocol/errors';
 import { GroupBroker, OFFSETS_TOPIC } from '../support/group-broker';
 import { fetchValues, storedOffset, TransactionClient } from '../support/transaction-client';
@@ -162,5 +164,69 @@ describe('offsets that arrive after the end of their transaction', () => {
     await end(true);
     expect(await client.commitOffset(4, 'g', 1n)).toBe(Errors.TRANSACTION_ABORTABLE);
     expect(await storedOffset(node, 'g', true)).toBe(5n);
+  });
+});
+
+describe('offsets that wait for the response of the transaction coordinator', () => {
+  /** Sends offsets. The coordinator accepts them, but its response waits for `release`. */
+  async function commitSlowly(version: number) {
+    const producer = await setUp(version < 5 ? 1 : 2);
+    const { node, client } = producer;
+    if (version < 5) await client.addOffsets(3, 'g');
+    const { verifier } = node.transactions;
+    const addOrVerify = verifier.addOrVerify.bind(verifier);
+    const released = deferred();
+    jest.spyOn(verifier, 'addOrVerify').mockImplementationOnce(async (...args) => {
+      const codes = await addOrVerify(...args);
+      await released.promise;
+      return codes;
+    });
+    const connection = await node.broker.connect();
+    const partitions = [{ partitionIndex: 0, committedOffset: 9n, committedMetadata: null }];
+    const topics = [{ name: 'read', partitions }];
+    connection.send(TxnOffsetCommit, version, { ...client.identity, groupId: 'g', topics });
+    await node.broker.world.advance(10);
+    const release = async () => {
+      released.resolve();
+      await node.broker.world.advance(10);
+      return connection.response(TxnOffsetCommit, version).topics[0]?.partitions[0]?.errorCode;
+    };
+    return { ...producer, release };
+  }
+
+  test.each([
+    [3, true, Errors.INVALID_TXN_STATE],
+    [4, false, Errors.INVALID_TXN_STATE],
+    [5, false, Errors.INVALID_PRODUCER_EPOCH],
+  ])(
+    'are rejected if the transaction ends meanwhile (version %i, commit: %s)',
+    async (version, committed, errorCode) => {
+      const { node, end, release } = await commitSlowly(version);
+      expect(await end(committed)).toMatchObject({ errorCode: Errors.NONE });
+      expect(await release()).toBe(errorCode);
+      expect(await storedOffset(node, 'g', true)).toBe(-1n);
+      expect(node.failures).toEqual([]);
+    },
+  );
+
+  test('are accepted if the marker of the previous transaction arrives meanwhile', async () => {
+    const { node, client, end, release } = await commitSlowly(5);
+    const { producerEpoch } = client;
+    const marker = { producerId: client.producerId, producerEpoch, coordinatorEpoch: 0 };
+    const written = node.transactions.markers.write(
+      { ...marker, outcome: 'commit', transactionVersion: 2 },
+      { topic: OFFSETS_TOPIC, partition: node.groups.partitionFor('g') ?? -1 },
+    );
+    await node.broker.world.advance(10);
+    expect([await written, await release()]).toEqual([Errors.NONE, Errors.NONE]);
+    await end(true);
+    expect(await storedOffset(node, 'g', true)).toBe(9n);
+  });
+
+  test('are rejected if the group coordinator moves meanwhile, as are later ones', async () => {
+    const { node, client, release } = await commitSlowly(5);
+    await node.setLeader(2);
+    expect(await release()).toBe(Errors.NOT_COORDINATOR);
+    expect(await client.commitOffset(5, 'g', 9n)).toBe(Errors.NOT_COORDINATOR);
   });
 });

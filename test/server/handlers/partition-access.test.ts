@@ -1,9 +1,10 @@
 /** How Produce, Fetch and ListOffsets use partitions, files and the worker thread. */
+import { deferred } from '../../../src/base/deferred';
 import { ZERO_UUID } from '../../../src/base/ids';
 import { wallMs } from '../../../src/base/times';
 import { metadataRecord } from '../../../src/metadata/records/metadata-record';
 import type { Disk } from '../../../src/platform/platform';
-import type { RequestDraft } from '../../../src/protocol/api';
+import type { RequestDraft, ResponseOf } from '../../../src/protocol/api';
 import { DeleteRecords } from '../../../src/protocol/apis/delete-records';
 import { Fetch } from '../../../src/protocol/apis/fetch';
 import { ListOffsets } from '../../../src/protocol/apis/list-offsets';
@@ -152,6 +153,73 @@ describe('Produce', () => {
   });
 });
 
+describe('Produce with acks=all', () => {
+  const requestFor = (indexes: readonly number[], acks = -1) => {
+    const partitionData = indexes.map((index) => ({ index, records: batchOf(['a', 'b']) }));
+    const topicData = [{ name: 't', partitionData }];
+    return { transactionalId: null, acks, timeoutMs: 1000, topicData };
+  };
+  const codesIn = ({ responses }: ResponseOf<typeof Produce>) =>
+    responses.flatMap((topic) => topic.partitionResponses.map(({ errorCode }) => errorCode));
+
+  test('waits for each partition, and times out only for those that lag', async () => {
+    const { broker, fetch } = await start({ ...REPLICATED, partitions: 2 });
+    const producer = await broker.connect();
+    producer.send(Produce, 12, requestFor([0, 9, 1]));
+    await broker.world.advance(10);
+    await fetch(17, [{ partition: 1, fetchOffset: 2n }], FOLLOWER);
+    expect(producer.responses()).toEqual([]);
+    await broker.world.advance(1000);
+    expect(codesIn(producer.response(Produce, 12))).toEqual([
+      Errors.REQUEST_TIMED_OUT,
+      Errors.UNKNOWN_TOPIC_OR_PARTITION,
+      Errors.NONE,
+    ]);
+  });
+
+  test('lets the next request append, and stops waiting if the connection closes', async () => {
+    const { broker, client, partition } = await start(REPLICATED);
+    client.send(Produce, 12, requestFor([0]));
+    client.send(Produce, 12, requestFor([0]));
+    await broker.world.advance(10);
+    expect([partition.endOffset, broker.services.purgatory.count]).toEqual([4, 2]);
+    client.link.destroy();
+    await broker.world.advance(10);
+    expect(broker.services.purgatory.count).toBe(0);
+  });
+
+  test('fails if the topic is deleted while it waits', async () => {
+    const { broker, client } = await start(REPLICATED);
+    client.send(Produce, 12, requestFor([0]));
+    await broker.world.advance(10);
+    await broker.publishImage([metadataRecord('RemoveTopicRecord', 0, { topicId: TOPIC_ID })]);
+    await broker.world.advance(10);
+    expect(codesIn(client.response(Produce, 12))).toEqual([Errors.UNKNOWN_TOPIC_OR_PARTITION]);
+  });
+
+  test('fails if the ISR shrinks during the validation, whereas acks=1 succeeds', async () => {
+    const settings = { 'min.insync.replicas': '2' };
+    const { broker, client, partition } = await start({ ...REPLICATED, settings });
+    const { offload } = broker.machine;
+    const run = offload.run.bind(offload);
+    const released = deferred();
+    jest.spyOn(offload, 'run').mockImplementation(async (task, input) => {
+      await released.promise;
+      return run(task, input);
+    });
+    const partitionData = [{ index: 0, records: batchOf([LONG_VALUE], { compression: 'gzip' }) }];
+    client.send(Produce, 12, { ...requestFor([]), topicData: [{ name: 't', partitionData }] });
+    await broker.world.advance(10);
+    const change = { topicId: TOPIC_ID, partitionId: 0, isr: [1] };
+    await broker.publishImage([metadataRecord('PartitionChangeRecord', 0, change)]);
+    released.resolve();
+    await broker.world.advance(100);
+    expect(codesIn(client.response(Produce, 12))).toEqual([Errors.NOT_ENOUGH_REPLICAS]);
+    expect(partition.endOffset).toBe(0);
+    expect(codesIn(await broker.ask(client, Produce, 12, requestFor([0], 1)))).toEqual([0]);
+  });
+});
+
 describe('the Fetch of a follower', () => {
   test('reports its progress once, even if it waits', async () => {
     const { broker, partition, produce, fetch, changeLeader } = await start(REPLICATED);
@@ -243,6 +311,19 @@ describe('a consumer in the rack of a follower', () => {
 });
 
 describe('the Fetch of a consumer', () => {
+  test.each([12, 13])('in version %i removes partitions from its session', async (version) => {
+    const { broker, client, produce, fetch } = await start({ partitions: 2 });
+    const first = fetchRequest([{}, { partition: 1 }], { sessionEpoch: 0 });
+    const { sessionId } = await broker.ask(client, Fetch, version, first);
+    await produce([batchOf(['a'])]);
+    const forgottenTopicsData = [{ topic: 't', topicId: TOPIC_ID, partitions: [0] }];
+    const next = { sessionId, sessionEpoch: 1, forgottenTopicsData };
+    const response = await broker.ask(client, Fetch, version, fetchRequest([], next));
+    expect(response).toMatchObject({ errorCode: Errors.NONE, sessionId, responses: [] });
+    const again = await fetch(version, [{}], { sessionId, sessionEpoch: 2 });
+    expect(again.map(({ records }) => valuesIn(records))).toEqual([['a']]);
+  });
+
   test('is limited by fetch.max.bytes and ottla.fetch.max.wait.ms', async () => {
     const { produce, fetch, useSettings } = await start();
     useSettings({ 'fetch.max.bytes': 1024, 'ottla.fetch.max.wait.ms': 50 });
@@ -298,6 +379,19 @@ describe('an old consumer', () => {
     ]);
   });
 
+  test('gets its messages at once if another partition has only a marker', async () => {
+    const { broker, produce, fetch } = await start({ partitions: 2 });
+    await produce([batchOf(['a'])]);
+    const other = broker.replicas.get('t', 1);
+    if (other === undefined) throw new Error('the partition is missing');
+    const marker = { producerId: 7, producerEpoch: 1, coordinatorEpoch: 0, transactionVersion: 2 };
+    appendTransactionMarker(other, { ...marker, outcome: 'abort' }, wallMs(TIME));
+    expect(await fetch(3, [{}, { partition: 1 }], { maxWaitMs: 9000 })).toMatchObject([
+      { partitionIndex: 0, records: message(1, 0, 'a') },
+      { partitionIndex: 1, errorCode: Errors.NONE, records: Buffer.alloc(0) },
+    ]);
+  });
+
   test('gets an error if the topic forbids the conversion', async () => {
     const settings = { 'message.downconversion.enable': 'false' };
     const { produce, fetch } = await start({ settings });
@@ -349,6 +443,23 @@ describe('ListOffsets', () => {
     expect(await findOffset(LATEST_TIMESTAMP)).toMatchObject({ offset: 0 });
     expect(await findOffset(LATEST_TIMESTAMP, 2)).toMatchObject({ offset: 2 });
   });
+
+  test('returns no latest offset until a new leader has a current high watermark', async () => {
+    const { broker, client, produce, fetch, findOffset, changeLeader } = await start(REPLICATED);
+    await produce([batchOf(['a', 'b'])]);
+    await changeLeader(2);
+    // Only a debugging consumer may ask a follower.
+    expect(await findOffset(LATEST_TIMESTAMP, -2)).toMatchObject({ errorCode: 0, offset: 2 });
+    await changeLeader(1);
+    const partitions = [{ partitionIndex: 0, timestamp: BigInt(LATEST_TIMESTAMP) }];
+    const request = { replicaId: -1, topics: [{ name: 't', partitions }] };
+    const latest = async (version: number) =>
+      (await broker.ask(client, ListOffsets, version, request)).topics[0]?.partitions[0];
+    expect(await latest(4)).toMatchObject({ errorCode: Errors.LEADER_NOT_AVAILABLE });
+    expect(await latest(5)).toMatchObject({ errorCode: Errors.OFFSET_NOT_AVAILABLE });
+    await fetch(17, [{ fetchOffset: 2n }], FOLLOWER);
+    expect(await latest(4)).toMatchObject({ errorCode: 0, offset: 2, leaderEpoch: 2 });
+  });
 });
 
 test('ListOffsets and OffsetForLeaderEpoch need the leader and its current epoch', async () => {
@@ -380,5 +491,45 @@ test('DeleteRecords responds as soon as the follower has deleted the records too
   await fetch(17, [{ fetchOffset: 3n, logStartOffset: 2 }], FOLLOWER);
   expect(admin.response(DeleteRecords, 2).topics).toEqual([
     { name: 't', partitions: [{ partitionIndex: 0, lowWatermark: 2, errorCode: Errors.NONE }] },
+  ]);
+});
+
+test('OffsetForLeaderEpoch returns the latest epoch that is not newer than the given', async () => {
+  const { broker, client, produce, changeLeader } = await start(REPLICATED);
+  await produce([batchOf(['a', 'b', 'c'])]);
+  for (const leader of [2, 1]) await changeLeader(leader);
+  await produce([batchOf(['d'])]);
+  const partitions = [{ partition: 0, currentLeaderEpoch: 2, leaderEpoch: 1 }];
+  const request = { topics: [{ topic: 't', partitions }] };
+  const { topics } = await broker.ask(client, OffsetForLeaderEpoch, 4, request);
+  expect(topics[0]?.partitions).toMatchObject([{ errorCode: 0, leaderEpoch: 0, endOffset: 3 }]);
+});
+
+test('DeleteRecords waits for each partition, and fails if its leader changes', async () => {
+  const { broker, client, fetch, changeLeader } = await start({ ...REPLICATED, partitions: 2 });
+  const partitionData = [0, 1].map((index) => ({ index, records: batchOf(['a', 'b']) }));
+  const topicData = [{ name: 't', partitionData }];
+  await broker.ask(client, Produce, 12, {
+    transactionalId: null,
+    acks: 1,
+    timeoutMs: 1,
+    topicData,
+  });
+  const atEnd = { fetchOffset: 2n, logStartOffset: 0 };
+  await fetch(17, [atEnd, { ...atEnd, partition: 1 }], FOLLOWER);
+  const admin = await broker.connect();
+  const partitions = [0, 1, 9].map((partitionIndex) => ({ partitionIndex, offset: 1n }));
+  admin.send(DeleteRecords, 2, { topics: [{ name: 't', partitions }], timeoutMs: 9000 });
+  await broker.world.advance(10);
+  expect(await fetch(17, [{ ...atEnd, partition: 1, logStartOffset: 1 }], FOLLOWER)).toMatchObject([
+    { logStartOffset: 1, highWatermark: 2 },
+  ]);
+  expect(admin.responses()).toEqual([]);
+  await changeLeader(2);
+  await broker.world.advance(10);
+  expect(admin.response(DeleteRecords, 2).topics[0]?.partitions).toEqual([
+    { partitionIndex: 0, lowWatermark: -1, errorCode: Errors.NOT_LEADER_OR_FOLLOWER },
+    { partitionIndex: 1, lowWatermark: 1, errorCode: Errors.NONE },
+    { partitionIndex: 9, lowWatermark: -1, errorCode: Errors.UNKNOWN_TOPIC_OR_PARTITION },
   ]);
 });

@@ -1,6 +1,8 @@
 /** Transactional records in Produce, Fetch and ListOffsets (KIP-98, KIP-890). */
+import { deferred } from '../../../src/base/deferred';
 import { ZERO_UUID } from '../../../src/base/ids';
 import { wallMs } from '../../../src/base/times';
+import { metadataRecord } from '../../../src/metadata/records/metadata-record';
 import type { RequestDraft, ResponseOf } from '../../../src/protocol/api';
 import { DescribeProducers } from '../../../src/protocol/apis/describe-producers';
 import { Fetch } from '../../../src/protocol/apis/fetch';
@@ -11,6 +13,7 @@ import { buildBatch } from '../../../src/protocol/records/builder';
 import { readAllRecords } from '../../../src/protocol/records/record';
 import { appendTransactionMarker } from '../../../src/replication/partition/transaction-marker';
 import { LATEST_TIMESTAMP } from '../../../src/storage/log/log';
+import { testSettings } from '../../support/settings';
 import { useTinyTurns } from '../../support/tiny-turns';
 import { DataBroker } from '../support/data-broker';
 import type { RawClient } from '../support/raw-client';
@@ -136,6 +139,7 @@ describe('the first batch of a transaction in a partition', () => {
       Errors.NOT_ENOUGH_REPLICAS,
     ],
     ['on another coordinator', Errors.NOT_COORDINATOR, 12, Errors.NOT_ENOUGH_REPLICAS],
+    ['on no coordinator', Errors.COORDINATOR_NOT_AVAILABLE, 11, Errors.NOT_ENOUGH_REPLICAS],
     ['still ending', Errors.CONCURRENT_TRANSACTIONS, 11, Errors.NOT_ENOUGH_REPLICAS],
     ['still ending', Errors.CONCURRENT_TRANSACTIONS, 12, Errors.CONCURRENT_TRANSACTIONS],
   ] satisfies readonly (readonly [string, ErrorCode, number, ErrorCode])[])(
@@ -148,6 +152,9 @@ describe('the first batch of a transaction in a partition', () => {
         baseOffset: -1,
       });
       expect(node.replicas.get('t', 0)?.endOffset).toBe(0);
+      // The broker retries every 20 ms for 100 ms, and only if the client cannot.
+      const isRetried = errorCode === Errors.CONCURRENT_TRANSACTIONS;
+      expect(node.coordinator.calls).toHaveLength(isRetried ? 6 : 1);
     },
   );
 
@@ -164,29 +171,122 @@ describe('the first batch of a transaction in a partition', () => {
 
   test('waits if the previous transaction of the producer is still ending', async () => {
     const { node, client } = await broker();
-    let calls = 0;
-    node.coordinator.says = () => {
-      calls += 1;
-      return calls < 3 ? Errors.CONCURRENT_TRANSACTIONS : Errors.NONE;
-    };
-    expect(await produce(node, client, {})).toMatchObject({ errorCode: Errors.NONE });
-    expect(calls).toBe(3);
+    node.coordinator.says = (_, partition) =>
+      partition === 't-1' && node.coordinator.calls.length < 3
+        ? Errors.CONCURRENT_TRANSACTIONS
+        : Errors.NONE;
+    const response = await node.ask(client, Produce, LATEST, requestOf({ indexes: [0, 1] }), 500);
+    expect(responsesOf(response)).toMatchObject([{ errorCode: 0 }, { errorCode: 0 }]);
+    expect(node.coordinator.calls.map(({ partitions }) => partitions)).toEqual(
+      Array(3).fill(['t-0', 't-1']),
+    );
   });
 
-  test('is rejected if the transaction is aborted while the coordinator verifies it', async () => {
-    const { node, client } = await broker();
-    let respond = (): void => undefined;
-    node.coordinator.waitsFor = new Promise((resolve) => {
-      respond = resolve;
+  describe('while the response of the coordinator is on its way', () => {
+    const abortWith = (epoch: number) => async (node: DataBroker) => end(node, 'abort', epoch);
+    const moveLeader = (node: DataBroker) => {
+      const change = { topicId: node.idOf('t'), partitionId: 0, leader: 2 };
+      return node.publishImage([metadataRecord('PartitionChangeRecord', 0, change)]);
+    };
+    const recreate = async (node: DataBroker) => {
+      const removal = metadataRecord('RemoveTopicRecord', 0, { topicId: node.idOf('t') });
+      await node.publishImage([removal]);
+      await node.createTopics([{ name: 't' }]);
+    };
+
+    test.each([
+      ['its transaction is aborted', 11, 'INVALID_TXN_STATE', abortWith(0)],
+      ['its transaction is aborted', 12, 'INVALID_PRODUCER_EPOCH', abortWith(1)],
+      ['the previous transaction ends', 12, 'NONE', abortWith(0)],
+      ['the leader changes', 12, 'NOT_LEADER_OR_FOLLOWER', moveLeader],
+      ['the topic is recreated', 12, 'INVALID_TXN_STATE', recreate],
+      ['the topic is recreated', 13, 'UNKNOWN_TOPIC_ID', recreate],
+    ] as const)('if %s, Produce %i returns %s', async (_, version, error, change) => {
+      const { node, client } = await broker();
+      const released = deferred();
+      node.coordinator.waitsFor = released.promise;
+      const partitionData = [{ index: 0, records: recordsOf({}) }];
+      const topicData = [{ name: 't', topicId: node.idOf('t'), partitionData }];
+      client.send(Produce, version, { ...requestOf({}), topicData });
+      await node.world.advance(10);
+      expect(node.coordinator.calls).toHaveLength(1);
+      await change(node);
+      released.resolve();
+      await node.world.advance(10);
+      const [first] = responsesOf(client.response(Produce, version));
+      expect(first).toMatchObject({ errorCode: Errors[error] });
     });
-    client.send(Produce, 11, requestOf({}));
-    await node.world.advance(10);
-    expect(node.coordinator.calls).toHaveLength(1);
-    end(node, 'abort', 0);
-    respond();
-    await node.world.advance(10);
-    const [first] = responsesOf(client.response(Produce, 11));
-    expect(first).toMatchObject({ errorCode: Errors.INVALID_TXN_STATE });
+  });
+
+  test.each([
+    ['nothing happens', Errors.NONE],
+    ['the transaction is aborted', Errors.INVALID_TXN_STATE],
+  ])('that the worker thread validates while %s gets the error %i', async (event, errorCode) => {
+    const { node, client } = await broker();
+    const { offload } = node.machine;
+    const run = offload.run.bind(offload);
+    const offloaded = jest.spyOn(offload, 'run').mockImplementation((task, input) => {
+      if (event === 'the transaction is aborted') end(node, 'abort', 0);
+      return run(task, input);
+    });
+    const records = buildBatch([{ timestamp: 1000, value: 'x'.repeat(1_100_000) }], {
+      producerId: PRODUCER_ID,
+      producerEpoch: 0,
+      baseSequence: 0,
+      isTransactional: true,
+      compression: 'gzip',
+    });
+    const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }];
+    const response = await node.ask(client, Produce, 11, { ...requestOf({}), topicData });
+    expect(responsesOf(response)).toMatchObject([{ errorCode }]);
+    expect(offloaded).toHaveBeenCalledTimes(1);
+  });
+
+  test('cannot be overtaken by the second batch if its verification fails', async () => {
+    const { node, client } = await broker();
+    node.coordinator.says = () => Errors.COORDINATOR_LOAD_IN_PROGRESS;
+    await produce(node, client, { sequence: 4 }, 11);
+    node.coordinator.says = () => Errors.NONE;
+    const outOfOrder = { errorCode: Errors.OUT_OF_ORDER_SEQUENCE_NUMBER };
+    expect(await produce(node, client, { sequence: 5 }, 11)).toMatchObject(outOfOrder);
+    expect(await produce(node, client, { sequence: 4 }, 11)).toMatchObject({ errorCode: 0 });
+    // With transaction version 2, each transaction starts with the sequence 0.
+    expect(await produce(node, client, { sequence: 4, indexes: [1] })).toMatchObject(outOfOrder);
+  });
+
+  test('is verified without the partitions that this broker does not lead', async () => {
+    const { node, client } = await broker();
+    const change = { topicId: node.idOf('t'), partitionId: 1, leader: 2 };
+    await node.publishImage([metadataRecord('PartitionChangeRecord', 0, change)]);
+    const response = await node.ask(client, Produce, LATEST, requestOf({ indexes: [9, 1, 2] }));
+    expect(responsesOf(response).map(({ errorCode }) => errorCode)).toEqual([
+      Errors.UNKNOWN_TOPIC_OR_PARTITION,
+      Errors.NOT_LEADER_OR_FOLLOWER,
+      Errors.NONE,
+    ]);
+    expect(node.coordinator.calls.map(({ partitions }) => partitions)).toEqual([['t-2']]);
+  });
+
+  test('does not make the broker add partitions with other or with invalid batches', async () => {
+    const { node, client } = await broker();
+    const producer = { producerId: PRODUCER_ID, producerEpoch: 0, baseSequence: 0 };
+    const partitionData = [
+      recordsOf({}),
+      buildBatch([{ timestamp: 1000, value: 'idempotent' }], producer),
+      Buffer.concat([recordsOf({}), recordsOf({ sequence: 1 })]),
+    ].map((records, index) => ({ index, records }));
+    const topicData = [{ name: 't', partitionData }];
+    await node.ask(client, Produce, LATEST, { ...requestOf({}), topicData });
+    expect(node.coordinator.calls.map(({ partitions }) => partitions)).toEqual([['t-0']]);
+  });
+
+  test('is rejected if it cannot be added, even without verification', async () => {
+    const { node, client } = await broker();
+    const settings = testSettings({ 'transaction.partition.verification.enable': false });
+    Object.assign(node.services, { settings });
+    node.coordinator.says = () => Errors.PRODUCER_FENCED;
+    const response = await produce(node, client, {});
+    expect(response).toMatchObject({ errorCode: Errors.INVALID_PRODUCER_EPOCH });
   });
 
   test('keeps its place before later batches while the coordinator responds', async () => {
@@ -204,10 +304,12 @@ describe('the first batch of a transaction in a partition', () => {
     expect(node.coordinator.calls).toHaveLength(1);
   });
 
-  test('is rejected if the request contains records of two producers', async () => {
+  const OTHERS: readonly BatchSpec[] = [{ producerId: 8 }, { epoch: 1 }];
+
+  test.each(OTHERS)('is rejected beside a batch with %j', async (sent) => {
     const { node, client } = await broker();
     const one = requestOf({ indexes: [0, 1] });
-    const other = { index: 1, records: recordsOf({ producerId: 8 }) };
+    const other = { index: 1, records: recordsOf(sent) };
     const topicData = one.topicData.map((topic) => ({
       ...topic,
       partitionData: topic.partitionData.map((each) => (each.index === 1 ? other : each)),

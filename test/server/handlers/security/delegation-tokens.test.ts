@@ -157,6 +157,25 @@ describe('DescribeDelegationToken', () => {
     expect(renewed).toMatchObject({ errorCode: 0, expiryTimestampMs: 5n });
   });
 
+  test('tells the owner, the requester and the three times of a token apart', async () => {
+    const broker = new TokenBroker();
+    const allowed = ['createTokens User:alice'];
+    const create = broker.client('admin', { allowed });
+    const created = await create(CreateDelegationToken, createRequest('alice'));
+    const token = {
+      principalName: 'alice',
+      tokenRequesterPrincipalName: 'admin',
+      renewers: [user('bob')],
+      issueTimestamp: created.issueTimestampMs,
+      expiryTimestamp: created.expiryTimestampMs,
+      maxTimestamp: created.maxTimestampMs,
+    };
+    for (const name of ['alice', 'admin', 'bob']) {
+      const response = await broker.client(name)(DescribeDelegationToken, { owners: [user(name)] });
+      expect(response.tokens).toMatchObject([token]);
+    }
+  });
+
   test('returns an error if tokens are disabled', async () => {
     const request = new TokenBroker('').client('alice');
     const { errorCode } = await request(DescribeDelegationToken, { owners: null });
