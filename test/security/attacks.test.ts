@@ -1,7 +1,7 @@
 /** Attempts to get around authentication and ACLs, or to harm other clients without logging in. */
 
 import { devNull } from 'node:os';
-import { createLogger, silentLogger } from '../../src/platform/logging/logger';
+import { createLogger } from '../../src/platform/logging/logger';
 import { nodePlatform } from '../../src/platform/node';
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../src/protocol/acl-codes';
 import { AlterUserScramCredentials } from '../../src/protocol/apis/alter-user-scram-credentials';
@@ -12,8 +12,6 @@ import { IncrementalAlterConfigs } from '../../src/protocol/apis/incremental-alt
 import { Produce } from '../../src/protocol/apis/produce';
 import { SaslAuthenticate } from '../../src/protocol/apis/sasl-authenticate';
 import { Errors } from '../../src/protocol/errors';
-import { createAuthorizer } from '../../src/security/authorizer/create-authorizer';
-import { CLUSTER } from '../../src/security/authorizer/operations';
 import {
   clientProof,
   SCRAM_MECHANISMS,
@@ -25,7 +23,6 @@ import { createTopics } from '../../src/testing/embed/topics';
 import { request, VALID, VALID_FOR } from '../server/support/plain-requests';
 import { requestBytes } from '../server/support/raw-client';
 import { type SaslClient, startSaslNode } from '../server/support/sasl-node';
-import { testSettings } from '../support/settings';
 import { singleNodeProperties } from '../support/single-node-properties';
 import { unsignedToken } from '../support/tokens';
 import { TestWorld } from '../support/world';
@@ -208,26 +205,6 @@ describe('a user without the ACL', () => {
       { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED },
     ]);
   });
-
-  test.each([
-    ['SASL_SSL', 'bob', 'clusterAction', false],
-    ['SSL', 'ANONYMOUS', 'clusterAction', false],
-    ['PLAINTEXT', 'ANONYMOUS', 'alter', false],
-    ['PLAINTEXT', 'ANONYMOUS', 'clusterAction', true],
-  ] as const)(
-    'before a node with %s has its ACLs, %s may use %s: %s',
-    (protocol, name, operation, isAllowed) => {
-      const settings = testSettings({
-        ...SETTINGS,
-        'allow.everyone.if.no.acl.found': true,
-        'listener.security.protocol.map': `CONTROLLER:${protocol}`,
-      });
-      const client = { principal: { type: 'User', name }, clientHost: '10.0.0.1' };
-      expect(createAuthorizer(settings, silentLogger)?.isAllowed(client, operation, CLUSTER)).toBe(
-        isAllowed,
-      );
-    },
-  );
 });
 
 test('a setting cannot make the broker read a device', () => {

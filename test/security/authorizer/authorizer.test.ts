@@ -127,6 +127,28 @@ describe('the authorizer', () => {
     expect(authorizer.isAllowed(client('bob'), 'read', topic('t'))).toBe(false);
   });
 
+  test.each([PATTERN_TYPES.literal, PATTERN_TYPES.prefixed])(
+    'opens a resource to everyone when its last ACL of pattern type %i is deleted',
+    (patternType) => {
+      const [first, last] = [acl({ patternType }), acl({ patternType, principal: 'User:carol' })];
+      const authorizer = authorizerWith([first, last], { allowsWithoutAcl: true });
+      const mayBobWithout = (deleted: Acl, ...kept: readonly Acl[]) => {
+        const before = imageWith([deleted, ...kept]);
+        authorizer.apply(imageWith(kept), { before, acls: new Set([deleted.id]) });
+        return authorizer.isAllowed(client('bob'), 'read', topic('t'));
+      };
+      expect([mayBobWithout(first, last), mayBobWithout(last)]).toEqual([false, true]);
+    },
+  );
+
+  test('distinguishes principals with the same name by their type', () => {
+    const authorizer = authorizerWith([acl()]);
+    for (const name of ['admin', 'alice']) {
+      const group = { ...client(name), principal: { type: 'Group', name } };
+      expect(authorizer.isAllowed(group, 'read', topic('t'))).toBe(false);
+    }
+  });
+
   test('knows whether a user may write to any topic', () => {
     const write = { operation: OPERATIONS.write };
     const deny = { ...write, permissionType: PERMISSIONS.deny };

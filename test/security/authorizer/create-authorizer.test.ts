@@ -42,6 +42,8 @@ test.each([
   ['ANONYMOUS', 'clusterAction', 'PLAINTEXT', 'true', true],
   ['ANONYMOUS', 'clusterAction', 'PLAINTEXT', 'false', false],
   ['ANONYMOUS', 'clusterAction', 'SSL', 'true', false],
+  ['ANONYMOUS', 'clusterAction', 'SASL_PLAINTEXT', 'true', false],
+  ['ANONYMOUS', 'clusterAction', 'SASL_SSL', 'true', false],
   ['ANONYMOUS', 'alter', 'PLAINTEXT', 'true', false],
   ['alice', 'clusterAction', 'PLAINTEXT', 'true', false],
 ] as const)(
@@ -49,7 +51,8 @@ test.each([
   (name, operation, protocol, allowsEveryone, isAllowed) => {
     const authorizer = create({
       'authorizer.class.name': STANDARD,
-      'listener.security.protocol.map': `CONTROLLER:${protocol},PLAINTEXT:PLAINTEXT`,
+      'controller.listener.names': 'CONTROLLER,SECOND',
+      'listener.security.protocol.map': `CONTROLLER:${protocol},SECOND:PLAINTEXT`,
       'allow.everyone.if.no.acl.found': allowsEveryone,
     });
     const client = { principal: { type: 'User', name }, clientHost: '10.0.0.1' };

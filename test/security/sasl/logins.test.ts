@@ -153,6 +153,34 @@ describe('a listener', () => {
     expect([one.maxReauthMs('PLAIN'), one.maxReauthMs('OAUTHBEARER')]).toEqual([7000, 9000]);
   });
 
+  test('applies changed users and mechanisms to the next login', () => {
+    const all = testSettings(PROPERTIES);
+    const settings = all.ofListener('CLIENTS');
+    const context = { ...PLATFORM, listener: 'CLIENTS', settings, logger: silentLogger };
+    const one = new SaslListener(context as unknown as SaslContext);
+    const changes = new Map([
+      [PLAIN_USERS, 'PlainLoginModule required user_paul="new";'],
+      [`${PREFIX}.sasl.enabled.mechanisms`, 'PLAIN'],
+    ]);
+    all.applyDynamic(changes, new Map());
+    const logInWith = (password: string) => () =>
+      one.createServer('PLAIN')?.respond(Buffer.from(`\0paul\0${password}`));
+    expect(logInWith('plain')).toThrow('wrong password');
+    expect(logInWith('new')).not.toThrow();
+    expect(one.createServer('SCRAM-SHA-256')).toBeUndefined();
+  });
+
+  test.each([
+    ['false', 'wrong password'],
+    ['true', 'the client sent the wrong nonce'],
+  ])('with ottla.strict=%s gives a repeated SCRAM nonce the error: %s', async (strict, error) => {
+    const strictOrNot = createListener({ 'ottla.strict': strict });
+    const server = strictOrNot.createServer('SCRAM-SHA-256') as SaslServer;
+    const first = Buffer.from(await server.respond(Buffer.from('n,,n=alice,r=own,tokenauth=no')));
+    const nonce = first.toString().slice('r='.length, first.indexOf(','));
+    expect(() => server.respond(Buffer.from(`c=biws,r=own${nonce},p=`))).toThrow(error);
+  });
+
   test.each([
     [{ [`${PREFIX}.sasl.enabled.mechanisms`]: 'PLAIN,GSSAPI' }, 'mechanism GSSAPI, which ottla'],
     [{ [PLAIN_USERS]: 'ScramLoginModule required;' }, 'has another login module'],
@@ -165,7 +193,8 @@ describe('a node', () => {
   const loginOf = (listenerName: string, properties: Readonly<Record<string, string>>) => {
     const settings = testSettings({
       'process.roles': 'broker',
-      'listener.security.protocol.map': 'CONTROLLER:SASL_SSL,BROKERS:SASL_PLAINTEXT,OPEN:SSL',
+      'listener.security.protocol.map':
+        'CONTROLLER:SASL_SSL,BROKERS:SASL_PLAINTEXT,TLS:SSL,OPEN:PLAINTEXT',
       'sasl.mechanism.controller.protocol': 'SCRAM-SHA-512',
       'sasl.mechanism.inter.broker.protocol': 'PLAIN',
       ...properties,
@@ -184,6 +213,7 @@ describe('a node', () => {
       const createClient = loginOf(name, properties) as () => SaslClient;
       expect([await logIn(createClient()), await logIn(createClient())]).toEqual([user, user]);
     }
+    expect(loginOf('TLS', properties)).toBeUndefined();
     expect(loginOf('OPEN', properties)).toBeUndefined();
   });
 
@@ -275,8 +305,11 @@ describe('a password that does not arrive by SASL', () => {
       'sasl.enabled.mechanisms': 'OAUTHBEARER,PLAIN,SCRAM-SHA-512',
       'ssl.client.auth': 'required',
       'listener.name.mutual.ssl.client.auth': 'required',
+      'listener.name.optional.ssl.client.auth': 'requested',
+      'listener.name.optional.sasl.enabled.mechanisms': 'SCRAM-SHA-256',
     });
-    expect(passwordLogins(settings, ['MUTUAL', 'OTHER'])).toEqual([
+    expect(passwordLogins(settings, ['MUTUAL', 'OPTIONAL', 'OTHER'])).toEqual([
+      { listener: 'OPTIONAL', mechanism: 'SCRAM-SHA-256' },
       { listener: 'OTHER', mechanism: 'PLAIN' },
       { listener: 'OTHER', mechanism: 'SCRAM-SHA-512' },
     ]);

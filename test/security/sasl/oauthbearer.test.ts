@@ -218,6 +218,24 @@ describe('the keys of the identity provider', () => {
     expect(retriesAtMs).toEqual([100, 300, 700, 1100]);
   });
 
+  test('are requested after the shortest pause again once the server has been up', async () => {
+    const context = world(SIGNED);
+    const mechanism = oauthBearer(context);
+    const token = await provider.token();
+    const logInAfter = async (pauseMs: number, jwks?: string) => {
+      context.nowMs += pauseMs;
+      context.jwks = jwks;
+      await authenticate(mechanism.createServer(), token);
+    };
+    await logInAfter(0);
+    await logInAfter(100);
+    await logInAfter(200, provider.jwks);
+    await logInAfter(3_600_000);
+    const { downloads } = context;
+    await logInAfter(100);
+    expect(context.downloads).toBe(downloads + 1);
+  });
+
   test('are not downloaded to check proposed settings', () => {
     const context = world(SIGNED, provider.jwks);
     oauthBearer({ ...context, isValidationOnly: true });
@@ -281,11 +299,16 @@ describe('an unsecured token', () => {
       const token = unsignedToken({ user: 'eve', roles: 'read', ...times });
       expect(await validate(token, settings)).toBe('User:eve');
     }
+    const reversed = unsignedToken({ user: 'eve', roles: 'read', iat, exp: iat });
+    expect(await validate(reversed, settings)).toBe('the token is not valid yet');
   });
 
   test('is not one with a signature', async () => {
     const reason = 'the token is not an unsigned JWT';
     expect(await validate(await provider.token())).toBe(reason);
+    for (const end of ['signature', '.more']) {
+      expect(await validate(unsignedToken(defaultClaims()) + end)).toBe(reason);
+    }
     expect(await validate(unsignedToken(defaultClaims(), 'HS256'))).toBe(reason);
   });
 });
@@ -337,6 +360,10 @@ describe('the settings', () => {
         ...UNSECURED,
         'sasl.server.callback.handler.class': 'a.OAuthBearerValidatorCallbackHandler',
       },
+    ],
+    [
+      /has an invalid option/,
+      { 'sasl.jaas.config': `${LOGIN_MODULE} unsecuredValidatorAllowableClockSkewMs="long";` },
     ],
     [/must start with https:/, { ...SIGNED, [`${PREFIX}.jwks.endpoint.url`]: 'keys.json' }],
     [/no usable keys/, { ...SIGNED, [`${PREFIX}.jwks.endpoint.url`]: 'file:///keys.json' }],

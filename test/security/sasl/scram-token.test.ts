@@ -16,7 +16,7 @@ import { testSettings } from '../../support/settings';
 const NOW_MS = 1000;
 const TOKEN: DelegationToken = {
   tokenId: 'token-1',
-  owner: 'User:alice',
+  owner: 'Service:urn:alice',
   requester: 'User:admin',
   renewers: [],
   issueTimestampMs: 0n,
@@ -70,7 +70,11 @@ describe.each(SCRAM_MECHANISMS.map((mechanism) => [mechanism.name, mechanism] as
       const server = createServer(mechanism, TOKEN);
       await authenticate(server, mechanism, SECRET);
       expect(server.isComplete).toBe(true);
-      expect(server.principal).toEqual({ type: 'User', name: 'alice', isTokenAuthenticated: true });
+      expect(server.principal).toEqual({
+        type: 'Service',
+        name: 'urn:alice',
+        isTokenAuthenticated: true,
+      });
       expect(server.expiresAtMs).toBe(5000);
       expect(() => server.respond(Buffer.alloc(0))).toThrow(InvariantError);
     });

@@ -69,7 +69,9 @@ test('both directions use the key, the chain, the authorities, the versions and 
 test.each([
   ['SSL', 'ssl.client.auth', 'required', true, true],
   ['SSL', 'ssl.client.auth', 'requested', true, false],
+  ['SSL', 'ssl.client.auth', 'none', false, false],
   ['SASL_SSL', 'ssl.client.auth', 'required', false, false],
+  ['SASL_SSL', 'listener.name.x.ssl.client.auth', 'requested', true, false],
   ['SASL_SSL', 'listener.name.x.ssl.client.auth', 'required', true, true],
 ] as const)(
   '%s with %s=%s requests a certificate: %s, and needs one: %s',
@@ -143,8 +145,28 @@ describe('reloading', () => {
     expect(tls.server.key).toBe(`${UNTRUSTED.key}\n`);
   });
 
-  test('cannot remove the key store', () => {
+  test.each([
+    ['ssl.allow.dn.changes', 'ssl.allow.san.changes=true'],
+    ['ssl.allow.san.changes', 'ssl.allow.dn.changes=true'],
+  ])('with only %s, another name and other hosts still need %s', (allowed, missing) => {
+    const { tls, settings, texts } = createTls({ [allowed]: 'true' });
+    texts.set(KEYS, pem(UNTRUSTED));
+    expect(() => tls.check(settings)).toThrow(missing);
+  });
+
+  test('uses a changed setting although the files are the same', () => {
+    const { tls, settings } = createTls();
+    settings.applyDynamic(new Map([['listener.name.x.ssl.client.auth', 'required']]), new Map());
+    tls.reload();
+    expect(tls.server.rejectUnauthorized).toBe(true);
+  });
+
+  test('cannot remove or add the key store', () => {
     expect(() => createTls().tls.check(testSettings())).toThrow('cannot be added or removed');
+    const { platform } = createPlatform();
+    const stores = { 'ottla.dynamic.allowed.paths': resolve('/stores') };
+    const without = new ListenerTls(platform, testSettings(stores), { name: 'X', protocol: 'SSL' });
+    expect(() => without.check(testSettings(STORES))).toThrow('cannot be added or removed');
   });
 
   test.each([
@@ -171,7 +193,10 @@ describe('a node', () => {
     const settings = testSettings({ ...STORES, ...PROTOCOLS });
     const tls = new NodeTls(platform, settings, []);
     expect(tls.add({ name: 'OPEN', protocol: 'SASL_PLAINTEXT' })).toBeUndefined();
-    tls.add({ name: 'ADDED', protocol: 'SSL' });
+    expect(tls.add({ name: 'OPEN', protocol: 'PLAINTEXT' })).toBeUndefined();
+    // An open listener must keep the object that `reload` changes.
+    const added = tls.add({ name: 'ADDED', protocol: 'SSL' });
+    expect(tls.add({ name: 'ADDED', protocol: 'SSL' })).toBe(added);
     tls.add({ name: 'REMOVED', protocol: 'SSL' });
     tls.remove('REMOVED');
     texts.set(KEYS, 'nothing');
@@ -186,6 +211,13 @@ describe('a node', () => {
       key,
       undefined,
     ]);
+  });
+
+  test('without the broker role does not connect to brokers', () => {
+    const settings = testSettings({ ...PROTOCOLS, 'process.roles': 'controller' });
+    const tls = new NodeTls(createPlatform().platform, settings, []);
+    expect(tls.ofListener('CONTROLLER')).toBeDefined();
+    expect(tls.ofListener('BROKERS')).toBeUndefined();
   });
 
   test('needs a certificate to open a listener, but not to connect to one', () => {
