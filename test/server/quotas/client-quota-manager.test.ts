@@ -65,3 +65,30 @@ test('a new limit applies to what was already measured', () => {
   manager.update('alice', undefined, 200);
   expect(manager.throttleTimeMs(client('alice', 'app'))).toBe(0);
 });
+
+test.each<[Name, Name, number[]]>([
+  [undefined, null, [10_000, 0]],
+  [null, null, [0, 0]],
+])('a quota for user %s and client id %s is shared as in Kafka', (user, clientId, expected) => {
+  const { manager } = setUp();
+  manager.update(user, clientId, 100);
+  manager.add(client('alice', 'one'), 2000);
+  const others = [client('bob', 'one'), client('alice', 'two')];
+  expect(others.map((other) => manager.throttleTimeMs(other))).toEqual(expected);
+});
+
+test('a new client removes the meters that are idle, and only those', () => {
+  const { clock, manager } = setUp();
+  const isIdle = jest.spyOn(Rate.prototype, 'isIdle');
+  manager.update(null, undefined, 100);
+  manager.add(client('idle', null), 1);
+  clock.nowMs = 11_000;
+  manager.add(client('busy', null), 2000);
+  clock.nowMs = 21_000;
+  manager.add(client('busy', null), 2000);
+  clock.nowMs = 22_000;
+  for (const user of ['new', 'newer']) manager.add(client(user, null), 1);
+  expect(isIdle.mock.results.map(({ value }) => value)).toEqual([true, false]);
+  isIdle.mockRestore();
+  expect(manager.throttleTimeMs(client('busy', null))).toBeGreaterThan(0);
+});

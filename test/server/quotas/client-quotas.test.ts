@@ -5,10 +5,14 @@ import { ImageBuilder } from '../../../src/metadata/image/image-builder';
 import { metadataRecord } from '../../../src/metadata/records/metadata-record';
 import type { AnyApi, RequestDraft } from '../../../src/protocol/api';
 import { BrokerHeartbeat } from '../../../src/protocol/apis/broker-heartbeat';
+import { CreatePartitions } from '../../../src/protocol/apis/create-partitions';
+import { CreateTopics } from '../../../src/protocol/apis/create-topics';
+import { DeleteTopics } from '../../../src/protocol/apis/delete-topics';
 import { DescribeCluster } from '../../../src/protocol/apis/describe-cluster';
 import { Fetch } from '../../../src/protocol/apis/fetch';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { SaslAuthenticate } from '../../../src/protocol/apis/sasl-authenticate';
+import { SaslHandshake } from '../../../src/protocol/apis/sasl-handshake';
 import { WriteTxnMarkers } from '../../../src/protocol/apis/write-txn-markers';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { ClientQuotas, type HandledRequest } from '../../../src/server/quotas/client-quotas';
@@ -195,4 +199,111 @@ test('request_percentage limits the time that the broker works for a client', ()
   expect(handle(5000, 'controller', BrokerHeartbeat)).toBe(0);
   expect(handle(5000, 'broker', WriteTxnMarkers)).toBe(0);
   expect(handle(5000, 'broker', SaslAuthenticate)).toBe(0);
+});
+
+/** Quotas for the client id `app` of alice, while the time stands still. */
+function quotasWith(limits: Readonly<Record<string, number>>, settings = {}) {
+  const clock = { monotonicMs: () => monotonicMs(0), preciseMs: () => 0 };
+  const quotas = new ClientQuotas(clock, testSettings(settings));
+  const builder = new ImageBuilder(MetadataImage.empty);
+  const entity = [
+    { entityType: 'user', entityName: 'alice' },
+    { entityType: 'client-id', entityName: 'app' },
+  ];
+  for (const [key, value] of Object.entries(limits)) {
+    builder.apply(metadataRecord('ClientQuotaRecord', 0, { entity, key, value, remove: false }));
+  }
+  const { image, delta } = builder.build({ offset: 1, epoch: 1, timestampMs: 0 });
+  quotas.onMetadataUpdate(image, delta);
+  return quotas;
+}
+
+/** It exceeds a byte rate of 100 by 2 s, and a request_percentage of 5 by 0.4 s. */
+const requestOf = (api: AnyApi, changes = {}, session = {}) =>
+  ({
+    handler: { api },
+    apiVersion: 7,
+    body: { acks: 1 },
+    sizeInBytes: 1200,
+    stopwatch: { elapsedMs: 520 },
+    clientId: 'app',
+    session: { listenerType: 'broker', principal: { type: 'User', name: 'alice' }, ...session },
+    throttle: jest.fn(),
+    ...changes,
+  }) as unknown as HandledRequest;
+
+const [BYTES, TIME] = [{ producer_byte_rate: 100 }, { request_percentage: 5 }];
+const WITHOUT_ACKS = { body: { acks: 0 } };
+
+test.each([
+  ['for its bytes', BYTES, requestOf(Produce), 2000],
+  ['for its time', TIME, requestOf(Produce), 400],
+  ['for the longer of both', { ...BYTES, ...TIME }, requestOf(Produce), 2000],
+  ['not for its time with acks=0', TIME, requestOf(Produce, WITHOUT_ACKS), 0],
+  ['not for the bytes of other APIs', BYTES, requestOf(CreateTopics), 0],
+  ['not for the bytes of consumers', { consumer_byte_rate: 100 }, requestOf(Produce), 0],
+  ['not for another client id', BYTES, requestOf(Produce, { clientId: 'other' }), 0],
+  ['not for another user', BYTES, requestOf(Produce, {}, { principal: { name: 'bob' } }), 0],
+  ['not a second time for a Fetch', TIME, requestOf(Fetch), 0],
+  ['not for SaslHandshake', TIME, requestOf(SaslHandshake), 0],
+  ['not if it was not measured', TIME, requestOf(Produce, { stopwatch: undefined }), 0],
+  ['on a controller', TIME, requestOf(CreateTopics, {}, { listenerType: 'controller' }), 400],
+  [
+    'after its login',
+    TIME,
+    requestOf(CreateTopics, {}, { authenticator: { hasAuthenticated: true } }),
+    400,
+  ],
+  [
+    'not before its login',
+    TIME,
+    requestOf(CreateTopics, {}, { authenticator: { hasAuthenticated: false } }),
+    0,
+  ],
+])('a client waits %s', (_, limits, request, throttleTimeMs) => {
+  const response = quotasWith(limits).throttle(request, { throttleTimeMs: 0 });
+  expect(response).toEqual({ throttleTimeMs });
+});
+
+test.each([
+  [CreateTopics, 300, 400],
+  [CreateTopics, 900, 900],
+  [Fetch, 300, 300],
+])('a connection pauses for the longer time of handler and quota (%#)', (api, own, expected) => {
+  const request = requestOf(api);
+  const response = quotasWith(TIME).throttle(request, { throttleTimeMs: own });
+  expect(response).toEqual({ throttleTimeMs: expected });
+  expect(request.throttle).toHaveBeenCalledWith(expected);
+});
+
+test('the bytes of a throttled Fetch do not count, but those of a ShareFetch do', () => {
+  const quotas = quotasWith({ consumer_byte_rate: 100 });
+  const request = requestOf(Fetch);
+  expect(quotas.maxFetchBytes(request)).toBe(1000);
+  const throttleTimes = [1200, 900, 200].map((bytes) => quotas.throttleFetch(request, bytes));
+  expect(throttleTimes).toEqual([2000, 0, 1000]);
+  expect([300, 100].map((bytes) => quotas.recordShareFetch(request, bytes))).toEqual([2000, 3000]);
+  quotas.resetUsage();
+  expect(quotas.throttleFetch(request, 1000)).toBe(0);
+  expect(quotasWith(TIME).throttleFetch(request, 1)).toBe(400);
+});
+
+test.each([
+  { api: CreateTopics, since: 6 },
+  { api: DeleteTopics, since: 5 },
+  { api: CreatePartitions, since: 3 },
+])('above its quota, $api.name is rejected since version $since', ({ api, since }) => {
+  const quotas = quotasWith(
+    { controller_mutation_rate: 1 },
+    { 'controller.quota.window.num': 3, 'controller.quota.window.size.seconds': 2 },
+  );
+  const change = (apiVersion: number, partitions: number) => {
+    const partitionQuota = quotas.partitionQuota(api, requestOf(api, { apiVersion }));
+    return [partitionQuota.allows(partitions), partitionQuota.throttleTimeMs];
+  };
+  expect(quotas.isActive).toBe(true);
+  expect(change(since - 1, 5)).toEqual([true, 0]);
+  expect(change(since, 3)).toEqual([true, 0]);
+  expect(change(since, 4)).toEqual([false, 2000]);
+  expect(change(since - 1, 1)).toEqual([true, 3000]);
 });

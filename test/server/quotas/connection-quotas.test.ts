@@ -8,6 +8,11 @@ import {
 } from '../../../src/server/quotas/connection-quotas';
 import { TestWorld } from '../../support/world';
 
+const NO_CHANGE = new ImageBuilder(MetadataImage.empty).build({
+  offset: 1,
+  epoch: 1,
+  timestampMs: 0,
+});
 const UNLIMITED = { maxConnections: 1000, maxPerSecond: 1000 };
 
 function setUp(limits: Partial<ConnectionLimits> = {}) {
@@ -103,10 +108,52 @@ test('connections from one address above max.connections.per.ip are closed', () 
   ]);
   first.disconnect();
   expect(connect().state).toBe('admitted');
+  others[0]?.disconnect();
+  expect([connect('A', '10.0.0.2').state, connect('A', '10.0.0.2').state]).toEqual([
+    'admitted',
+    'closed: max.connections.per.ip=2 is reached',
+  ]);
+});
+
+test('a higher limit admits the waiting connections of all listeners with the next image', () => {
+  const ofBroker = { ...UNLIMITED, maxConnections: 0 };
+  const { quotas, connect } = setUp({ ofBroker });
+  const connections = [connect('A'), connect('A'), connect('B')];
+  ofBroker.maxConnections = 3;
+  quotas.onMetadataUpdate(NO_CHANGE.image, NO_CHANGE.delta);
+  expect(connections.map(({ state }) => state)).toEqual(Array(3).fill('admitted'));
+});
+
+test('a connection that closes makes room on its own listener', () => {
+  const { connect } = setUp({ ofListener: { ...UNLIMITED, maxConnections: 1 } });
+  const [first, second] = [connect(), connect()];
+  first.disconnect();
+  expect(second.state).toBe('admitted');
+});
+
+test('if a connection leaves while it waits for the rate, the next one waits in full', async () => {
+  const { world, connect } = setUp({ ofBroker: { ...UNLIMITED, maxPerSecond: 1 } });
+  const [leaving, next, last] = Array.from({ length: 13 }, () => connect()).slice(10);
+  await world.advance(500);
+  leaving?.disconnect();
+  await world.advance(400);
+  last?.disconnect();
+  await world.advance(400);
+  expect(next?.state).toBe('waits for max.connection.creation.rate');
+  await world.advance(300);
+  expect(next?.state).toBe('admitted');
+});
+
+test('a reset forgets the rates of the broker and its listeners', () => {
+  const limited = { ...UNLIMITED, maxPerSecond: 1 };
+  const { quotas, connect } = setUp({ ofBroker: limited, ofListener: limited });
+  for (let count = 0; count < 10; count++) connect();
+  quotas.resetUsage();
+  expect(connect().state).toBe('admitted');
 });
 
 test('above connection_creation_rate, connections of the address are closed after a while', async () => {
-  const { world, quotas, connect } = setUp();
+  const { world, quotas, connect } = setUp({ ofBroker: { ...UNLIMITED, maxPerSecond: 3 } });
   const builder = new ImageBuilder(MetadataImage.empty);
   const setRate = (entityName: string | null, value: number) =>
     builder.apply(
@@ -122,11 +169,14 @@ test('above connection_creation_rate, connections of the address are closed afte
   const { image, delta } = builder.build({ offset: 1, epoch: 1, timestampMs: 0 });
   quotas.onMetadataUpdate(image, delta);
 
-  const connections = Array.from({ length: 11 }, () => connect());
+  // Those that are closed do not count towards the rate of the broker.
+  const connections = Array.from({ length: 40 }, () => connect());
   expect(connections.filter(({ state }) => state === 'admitted')).toHaveLength(10);
   expect(connections[10]?.state).toBe('');
   await world.advance(1010);
   expect(connections[10]?.state).toMatch(/^closed: .* connection_creation_rate/);
   const other = Array.from({ length: 20 }, () => connect('A', '10.0.0.2'));
   expect(new Set(other.map(({ state }) => state))).toEqual(new Set(['admitted']));
+  quotas.resetUsage();
+  expect(connect().state).toBe('admitted');
 });

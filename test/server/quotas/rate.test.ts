@@ -61,4 +61,12 @@ describe('TokenBucket', () => {
     // It never has more.
     expect(waits(bucket, [[1_000_000, 1101]])).toEqual([10]);
   });
+
+  test('a bucket is idle after all windows, unless it is in debt', () => {
+    const [used, inDebt] = [new TokenBucket(WINDOWS), new TokenBucket(WINDOWS)];
+    waits(used, [[5000, 1100]]);
+    waits(inDebt, [[5000, 9000]]);
+    expect([15_999, 16_000].map((atMs) => used.isIdle(monotonicMs(atMs)))).toEqual([false, true]);
+    expect(inDebt.isIdle(monotonicMs(16_000))).toBe(false);
+  });
 });

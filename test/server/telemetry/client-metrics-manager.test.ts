@@ -102,6 +102,37 @@ test('a client that asks or pushes too early is throttled', () => {
   expect(push(subscriptionId)).toBe('THROTTLING_QUOTA_EXCEEDED');
   clock.nowMs = 1000;
   expect(push(subscriptionId)).toBe('NONE');
+  clock.nowMs = 1999;
+  expect(subscribeError()).toBe('THROTTLING_QUOTA_EXCEEDED');
+  clock.nowMs = 2000;
+  expect(subscribeError()).toBe('NONE');
+});
+
+test.each([
+  [`client_instance_id=${ID}`, ['m']],
+  ['client_software_version=1.2', ['m']],
+  ['client_source_address=10.0.0.1', ['m']],
+  ['client_source_port=5000', ['m']],
+  ['client_id=app-1,client_source_port=1', []],
+  ['client_id=(?=app).*', []],
+])('with match=%s, a client pushes %j', (match, metrics) => {
+  const { alter, subscribe } = setUp();
+  alter('one', { metrics: 'm', match });
+  expect(subscribe().requestedMetrics).toEqual(metrics);
+});
+
+test.each([
+  [1000, 60_000],
+  [100_000, 300_000],
+])('a client with an interval of %i ms is forgotten %i ms after a request', (interval, afterMs) => {
+  const { clock, alter, subscribe, push } = setUp();
+  alter('all', { metrics: '*', 'interval.ms': `${interval}` });
+  const { subscriptionId } = subscribe();
+  const results = [0, afterMs - 1, afterMs - 1, afterMs].map((pauseMs) => {
+    clock.nowMs += pauseMs;
+    return push(subscriptionId, { terminating: true });
+  });
+  expect(results).toEqual(['NONE', 'INVALID_REQUEST', 'INVALID_REQUEST', 'NONE']);
 });
 
 test('a client whose subscription has changed must ask again, and may do so at once', () => {
@@ -114,14 +145,18 @@ test('a client whose subscription has changed must ask again, and may do so at o
 });
 
 test('invalid metrics are rejected', () => {
-  const { clock, subscribe, push } = setUp();
+  const { clock, subscribe, subscribeError, push } = setUp();
   const { subscriptionId } = subscribe();
   const next = (more: Parameters<typeof push>[1]) => {
     clock.nowMs += 300_000;
     return push(subscriptionId, more);
   };
   expect(next({ id: ZERO_UUID })).toBe('INVALID_REQUEST');
-  expect(next({ compressionType: 5 })).toBe('UNSUPPORTED_COMPRESSION_TYPE');
+  expect(next({ id: 'AAAAAAAAAAAAAAAAAAAAAQ' })).toBe('INVALID_REQUEST');
+  for (const compressionType of [-1, 5]) {
+    expect(next({ compressionType })).toBe('UNSUPPORTED_COMPRESSION_TYPE');
+    expect(subscribeError()).toBe('NONE');
+  }
   expect(next({ bytes: 1001 })).toBe('TELEMETRY_TOO_LARGE');
   expect(next({ bytes: 1000, compressionType: 4 })).toBe('NONE');
 });
