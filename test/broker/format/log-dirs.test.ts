@@ -1,16 +1,28 @@
 import { OperatorError } from '../../../src/base/operator-error';
+import { wallMs } from '../../../src/base/times';
 import {
   checkDirIdentities,
   formatAddedDir,
+  formatController,
   formatNewDirs,
   type LogDirs,
   logDirs,
+  metadataOnlyDir,
 } from '../../../src/broker/format/log-dirs';
 import { checkReplicas } from '../../../src/broker/format/lost-replicas';
+import {
+  lastStaticVoters,
+  registeredBrokers,
+  takeOverMetadata,
+} from '../../../src/broker/format/metadata-copy';
 import { DIRECTORY_UNASSIGNED } from '../../../src/metadata/image/topics';
+import { metadataRecordSerde } from '../../../src/metadata/records/metadata-record';
 import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import { silentLogger } from '../../../src/platform/logging/logger';
 import type { Disk, Platform } from '../../../src/platform/platform';
+import { leaderBatches } from '../../../src/raft/log/batches';
+import { encodeQuorumState, readQuorumState } from '../../../src/raft/log/quorum-state-file';
+import { snapshotName } from '../../../src/raft/log/snapshots';
 import { type Properties, Settings } from '../../../src/settings/settings';
 import {
   readMetaProperties,
@@ -20,6 +32,7 @@ import type { LogManager } from '../../../src/storage/log-manager';
 import { imageOf, partition, registered, topic, uuid } from '../../metadata/record-builders';
 import { Machine } from '../../simulation/engine/machine';
 import type { CrashKind } from '../../simulation/engine/simulated-disk';
+import { testSettings } from '../../support/settings';
 import { singleNodeProperties } from '../../support/single-node-properties';
 import { TestWorld } from '../../support/world';
 
@@ -52,7 +65,7 @@ function setUp() {
     if (error instanceof OperatorError) return error.message;
     throw new Error('it was not rejected', { cause: error });
   };
-  return { disk: machine.disk, start, refusal };
+  return { world, machine, disk: machine.disk, start, refusal };
 }
 
 const write = (disk: Disk, path: string): void => {
@@ -75,6 +88,19 @@ describe('which directories a node has', () => {
     });
     const among = settingsWith({ 'log.dirs': '/a,/b', 'metadata.log.dir': '/b' });
     expect(logDirs(memoryDisk(), among)).toEqual({ all: ['/a', '/b'], metadata: '/b' });
+    const ownDirs = [elsewhere, among].map((settings) => metadataOnlyDir(memoryDisk(), settings));
+    expect(ownDirs).toEqual(['/m', undefined]);
+  });
+
+  test.each([
+    ['controller', { 'metadata.log.dir': '/m' }, ['/m']],
+    ['controller', { 'metadata.log.dir': '/m', 'log.dir': '/a' }, ['/a', '/m']],
+    ['controller', { 'metadata.log.dir': '/m', 'log.dirs': '/a' }, ['/a', '/m']],
+    ['controller', {}, [expect.any(String)]],
+    ['broker', { 'metadata.log.dir': '/m' }, [expect.any(String), '/m']],
+  ])('a %s with %j has %j', (role, properties, all) => {
+    const settings = testSettings({ 'process.roles': role, ...properties });
+    expect(logDirs(memoryDisk(), settings).all).toEqual(all);
   });
 });
 
@@ -137,6 +163,56 @@ describe('a single node', () => {
     );
   });
 
+  test('leaves an added directory empty until its replicas are checked', async () => {
+    const { world, machine, disk, start } = setUp();
+    await start();
+    const settings = settingsWith({ 'log.dirs': '/data,/added' });
+    const formatting = formatNewDirs(machine, settings, logDirs(disk, settings), CONTROLLER);
+    expect([await world.outcome(formatting), disk.exists('/added')]).toEqual([['/added'], false]);
+  });
+
+  test('does not start a new cluster if only its metadata directory is empty', async () => {
+    const { disk, start, refusal } = setUp();
+    await start();
+    expect(await refusal({ 'metadata.log.dir': '/m' })).toMatch('/data was used before');
+    expect(disk.exists('/m')).toBe(false);
+  });
+
+  test('formats neither its first directory nor another one if that is disabled', async () => {
+    const { start, refusal } = setUp();
+    const disabled = { 'ottla.format.enable': 'false' };
+    expect(await refusal(disabled)).toMatch('/data is not formatted: mount');
+    await start();
+    await start(disabled);
+    expect(await refusal({ ...disabled, 'log.dirs': '/data,/b' })).toMatch('/b is not formatted');
+  });
+
+  test('gives a directory of an old release an id', async () => {
+    const { disk, start } = setUp();
+    const old = { clusterId: uuid(1), nodeId: 1, directoryId: undefined };
+    disk.makeDir('/data');
+    await writeMetaProperties(disk, '/data', old);
+    await start();
+    expect(readMetaProperties(disk, '/data')).toEqual({ ...old, directoryId: expect.any(String) });
+  });
+
+  test.each([
+    ['/b', 'EIO', 'starts'],
+    ['/b', 'EMFILE', 'EMFILE'],
+    ['/a', 'EIO', 'EIO'],
+  ])('that cannot read %s because of %s has the result: %s', async (dir, code, result) => {
+    const { disk, start } = setUp();
+    const both = { 'log.dirs': '/a,/b' };
+    await start(both);
+    const readFile = disk.readFile.bind(disk);
+    jest.spyOn(disk, 'readFile').mockImplementation((path) => {
+      if (path.startsWith(dir)) throw Object.assign(new Error(code), { code });
+      return readFile(path);
+    });
+    const outcome = start(both).then(() => 'starts', String);
+    expect(await outcome).toMatch(result);
+  });
+
   test('is recognized if controller.quorum settings name only this node', async () => {
     const { disk, start } = setUp();
     await start({ 'controller.quorum.bootstrap.servers': 'localhost:9093' });
@@ -164,6 +240,66 @@ test.each([
   const { disk, refusal } = setUp();
   expect(await refusal({ [name]: value })).toMatch(/other nodes: run `ottla storage format`/);
   expect(disk.exists('/data')).toBe(false);
+});
+
+test.each([
+  [{}, 'shared'],
+  [{ 'ottla.format.enable': 'false' }, undefined],
+  [{ 'log.dirs': '/data,/used' }, undefined],
+])('a new controller with %j is formatted for the cluster %s', async (changes, clusterId) => {
+  const { world, machine, disk } = setUp();
+  disk.makeDir('/used');
+  write(disk, '/used/file');
+  const settings = settingsWith({ 'ottla.format.cluster.id': 'shared', ...changes });
+  await world.outcome(formatController(machine, settings, { kind: 'none' }));
+  expect(readMetaProperties(disk, '/data')?.clusterId).toBe(clusterId);
+});
+
+describe('the copy of the metadata of a stopped node', () => {
+  const DIR = '/data/__cluster_metadata-0';
+  const SNAPSHOT = snapshotName({ offset: 5, epoch: 2 });
+  const STATE = {
+    epoch: 7,
+    leaderId: 3,
+    voted: { id: 3, directoryId: undefined },
+    voters: [3, 4],
+    kraftVersion: 0,
+  };
+
+  test('names the last static voters, or none if it has only a snapshot', async () => {
+    const disk = memoryDisk();
+    expect(lastStaticVoters(disk, '/data')).toBeUndefined();
+    disk.makeDir(DIR);
+    expect(lastStaticVoters(disk, '/data')).toBeUndefined();
+    write(disk, `${DIR}/${SNAPSHOT}`);
+    expect(lastStaticVoters(disk, '/data')).toEqual([]);
+    await disk.replace(`${DIR}/quorum-state`, encodeQuorumState(STATE));
+    expect(lastStaticVoters(disk, '/data')).toEqual([3, 4]);
+  });
+
+  test('has the brokers of all batches in its snapshots and segments', async () => {
+    const disk = memoryDisk();
+    expect(registeredBrokers(disk, '/data')).toEqual([]);
+    disk.makeDir(DIR);
+    const options = { baseOffset: 0, epoch: 1, timestampMs: wallMs(0), maxRecordsPerBatch: 2 };
+    const files = { [SNAPSHOT]: 1, '5.log': 3, [`${SNAPSHOT}.part`]: 5 };
+    for (const [name, id] of Object.entries(files)) {
+      const records = [topic('t', 9), registered(id), registered(id + 1)];
+      const batches = leaderBatches(records, metadataRecordSerde, options);
+      await disk.replace(`${DIR}/${name}`, Buffer.concat(batches.map(({ bytes }) => bytes)));
+    }
+    expect(registeredBrokers(disk, '/data').sort()).toEqual([1, 2, 3, 4]);
+  });
+
+  test('keeps its epoch, but neither leader nor vote, when the node takes it over', async () => {
+    const disk = memoryDisk();
+    const alone = { voters: [9], kraftVersion: 0 };
+    await takeOverMetadata(disk, '/data', 9);
+    expect(readQuorumState(disk, DIR)).toEqual({ ...alone, epoch: 0 });
+    await disk.replace(`${DIR}/quorum-state`, encodeQuorumState(STATE));
+    await takeOverMetadata(disk, '/data', 9);
+    expect(readQuorumState(disk, DIR)).toEqual({ ...alone, epoch: 7 });
+  });
 });
 
 /** Interrupts the first start at a disk operation, then starts again. */

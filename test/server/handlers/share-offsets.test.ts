@@ -1,6 +1,6 @@
 /** How the group coordinator initializes, describes, resets and deletes a share group's state. */
 import { deferred } from '../../../src/base/deferred';
-import { ZERO_UUID } from '../../../src/base/ids';
+import { SHARE_STATE_TOPIC, ZERO_UUID } from '../../../src/base/ids';
 import {
   AlterShareGroupOffsets,
   DeleteShareGroupOffsets,
@@ -10,6 +10,7 @@ import {
 } from '../../../src/protocol/apis';
 import { ApiError, Errors } from '../../../src/protocol/errors';
 import { groupId, nameOf, partitionsOf, ShareGroupNode } from '../support/share-group-node';
+import { WholeNode } from '../support/whole-node';
 
 const UNAVAILABLE = { errorCode: Errors.COORDINATOR_NOT_AVAILABLE, errorMessage: null };
 
@@ -272,4 +273,21 @@ test('the lag omits finished records, and each partition reports its own error',
   jest.spyOn(servicesOf(group).groups, 'request').mockRejectedValueOnce(moved);
   const repeated = await node.ask(DescribeShareGroupOffsets, 1, { groups: [all, all] });
   expect(repeated.groups.map(nameOf)).toEqual(['NOT_COORDINATOR']);
+});
+
+test('share groups without a state topic get new images, and close with the node', async () => {
+  const whole = await WholeNode.start();
+  const { share } = whole.node.brokerRole;
+  const [update, close] = [jest.spyOn(share, 'onMetadataUpdate'), jest.spyOn(share, 'close')];
+  await whole.createTopic('t', { 'retention.ms': '1000' });
+  expect(update.mock.calls.map(([, { configs }]) => configs.size)).toContain(1);
+  await whole.world.outcome(whole.node.stop());
+  expect(close).toHaveBeenCalled();
+});
+
+test('a broker loads share groups as soon as their state topic exists', async () => {
+  const whole = await WholeNode.start();
+  expect(whole.node.brokerRole.loadedShare).toBeUndefined();
+  await whole.createTopic(SHARE_STATE_TOPIC);
+  expect(whole.node.brokerRole.loadedShare).toBeDefined();
 });
