@@ -8,16 +8,19 @@ import { Metadata } from '../../src/protocol/apis/metadata';
 import { Produce } from '../../src/protocol/apis/produce';
 import { StreamsGroupDescribe } from '../../src/protocol/apis/streams-group-describe';
 import { encodeBytes } from '../../src/protocol/codec/codec';
-import { Errors } from '../../src/protocol/errors';
+import { ApiError, Errors } from '../../src/protocol/errors';
 import { writeRequestFrame } from '../../src/protocol/header';
 import { buildBatch } from '../../src/protocol/records/builder';
 import { readAllRecords } from '../../src/protocol/records/record';
 import { CONSOLE_CLIENT_ID, consoleClientId } from '../../src/server/console-requests';
 import { TopicCounters } from '../../src/server/counters';
+import type { AnyHandler } from '../../src/server/handler';
+import { REGISTRY } from '../../src/server/handlers';
 import { localConnection } from '../../src/server/local-connection';
 import { WholeNode } from './support/whole-node';
 
 const MAX_ITEMS = 2000;
+const HEARTBEAT = { groupId: 'g', generationId: 1, memberId: 'm' };
 const BATCH = buildBatch(['a', 'b', 'c'].map((value) => ({ timestamp: 1, value })));
 
 let node: WholeNode;
@@ -175,12 +178,12 @@ describe('the counters', () => {
 });
 
 describe('a local connection', () => {
-  function connect(isRunning = () => true) {
+  function connect(isRunning = () => true, isConsole = false) {
     const pending = new Set<() => void>();
     const connection = localConnection(node.node.services, {
       clock: node.machine.clock,
       clientId: 'local',
-      isConsole: false,
+      isConsole,
       timeoutMs: () => 2000,
       isRunning,
       pending,
@@ -190,6 +193,27 @@ describe('a local connection', () => {
 
   beforeAll(async () => {
     await node.createTopic('empty');
+  });
+
+  test.each([true, false])('tells the handler its version and isConsole=%s', async (isConsole) => {
+    const handler = REGISTRY.find(Heartbeat.key, 'broker') as AnyHandler;
+    const handle = jest.spyOn(handler, 'handle').mockReturnValue({ errorCode: 0 });
+    const { connection } = connect(undefined, isConsole);
+    await node.world.outcome(connection.request(Heartbeat, 3, HEARTBEAT));
+    const [, context] = handle.mock.calls[0] ?? [];
+    handle.mockRestore();
+    const session = { isConsole, clientId: 'local', listener: 'PLAINTEXT' };
+    expect(context).toMatchObject({ apiVersion: 3, clientId: 'local', session });
+  });
+
+  test('turns the errors of a handler into those that a client would get', async () => {
+    const handle = jest.spyOn(REGISTRY.find(Heartbeat.key, 'broker') as AnyHandler, 'handle');
+    const send = () => node.world.outcome(connect().connection.request(Heartbeat, 3, HEARTBEAT));
+    handle.mockImplementationOnce(() => Promise.reject(new ApiError(Errors.UNKNOWN_MEMBER_ID)));
+    expect(await send()).toMatchObject({ errorCode: Errors.UNKNOWN_MEMBER_ID });
+    handle.mockImplementationOnce(() => Promise.reject(new Error('a bug')));
+    await expect(send()).rejects.toMatchObject({ failure: 'closed' });
+    handle.mockRestore();
   });
 
   test('returns records that take several turns to read', async () => {

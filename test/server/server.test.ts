@@ -1,10 +1,8 @@
-/** What happens to a connection before its first ordinary request. */
+/** When the server admits, pauses and closes a connection. */
 import type { SaslListener } from '../../src/security/sasl/sasl-listener';
-import { ClientAddresses } from '../../src/server/client-addresses';
+import { RequestMemoryPool } from '../../src/server/connection/memory-pool';
 import type { ListenerOptions } from '../../src/server/server';
-import { testSettings } from '../support/settings';
-import { TestWorld } from '../support/world';
-import { heartbeatBytes, setUp } from './connection/test-server';
+import { heartbeat, heartbeatBytes, setUp, sync } from './connection/test-server';
 import { RawClient } from './support/raw-client';
 
 const PORT = 9094;
@@ -76,27 +74,141 @@ describe('with TLS', () => {
     await world.advance(60_000);
     expect([known.isClosed, first?.session.principal]).toEqual([false, alice]);
   });
+
+  test('with SASL, the certificate neither names the user nor needs a rule', async () => {
+    const { world, server, connect } = await listen({ ...TLS, ...SASL, protocol: 'SASL_SSL' });
+    const [known, unknown] = [await connect(), await connect()];
+    const [first, second] = server.connections;
+    first?.opened({ ...known.link, peerName: 'CN=alice' });
+    second?.opened({ ...unknown.link, peerName: 'CN=mallory' });
+    await world.advance(10);
+    expect([first?.session.principal.name, unknown.isClosed]).toEqual(['ANONYMOUS', false]);
+  });
+
+  test('the log explains an error of TLS, but after the handshake only a misuse', async () => {
+    const { server, connect, reasons } = await listen(TLS);
+    const { link } = await connect();
+    await connect();
+    await connect();
+    const [handshaking, reset, misused] = server.connections;
+    const errorWith = (code: string) => Object.assign(new Error('failed'), { code });
+    handshaking?.closed(errorWith('ECONNRESET'));
+    for (const open of [reset, misused]) open?.opened({ ...link, peerName: 'CN=alice' });
+    reset?.closed(errorWith('ECONNRESET'));
+    misused?.closed(errorWith('TOO_MANY_KEY_UPDATES'));
+    expect(reasons().filter(Boolean)).toEqual([
+      expect.stringMatching('during the TLS handshake'),
+      expect.stringMatching('changes its TLS keys too often'),
+    ]);
+  });
 });
 
-describe('the address of a broker in a container', () => {
-  const OWN = { host: '172.18.0.2', port: 9092 };
-  const [GATEWAY, NEIGHBOUR] = ['172.18.0.1', '172.18.0.3'];
-  const ROUTES = 'eth0\t00000000\t010012AC\t0003\t0\t0\t0\t00000000\t0\t0\t0';
-  const AUTO = { 'ottla.advertised.listeners.auto': true, 'ottla.published.ports': '19092' };
-  const WILDCARD = { host: '0.0.0.0', protocol: 'PLAINTEXT' } as const;
+describe('clients that do not read', () => {
+  const MIB = 1024 * 1024;
 
-  test.each([
-    ['on the host', GATEWAY, WILDCARD, AUTO, { host: 'localhost', port: 19_092 }],
-    ['in the same container', '127.0.0.1', WILDCARD, AUTO, { host: 'localhost', port: 9092 }],
-    ['in another container', NEIGHBOUR, WILDCARD, AUTO, OWN],
-    ['with TLS', NEIGHBOUR, { ...WILDCARD, protocol: 'SSL' }, AUTO, undefined],
-    ['of a listener with a name', NEIGHBOUR, { ...WILDCARD, host: 'kafka' }, AUTO, undefined],
-    ['without the setting', GATEWAY, WILDCARD, {}, undefined],
-  ] as const)('suits a client %s', (_, client, listener, settings, expected) => {
-    const machine = new TestWorld().machine('one');
-    const files = { ...machine.files, readFile: () => Buffer.from(ROUTES) };
-    const addresses = new ClientAddresses({ ...machine, files }, testSettings(settings));
-    const address = addresses.ownAddress(listener, client, OWN);
-    expect(address).toEqual(expected && { nodeId: 1, ...expected });
+  test('have their responses counted until they read them', async () => {
+    const { world, server, connect } = await setUp();
+    const clients = [await connect(), await connect()];
+    for (const client of clients) {
+      client.link.pause();
+      sync(client, 'large');
+    }
+    await world.advance(10);
+    const [first] = server.connections;
+    expect(first?.unsentBytes).toBeGreaterThan(0);
+    expect(server.unsentBytes).toBe(2 * (first?.unsentBytes ?? 0));
+    for (const client of clients) client.link.resume();
+    await world.advance(100);
+    expect(server.unsentBytes).toBe(0);
   });
+
+  test('are closed after 2 s, the largest first, until the others hold 128 MiB', async () => {
+    const { world, server, connect } = await setUp();
+    const sizes = [60, 90, 68, 70, 200];
+    const clients: RawClient[] = [];
+    while (clients.length < sizes.length) clients.push(await connect());
+    for (const [at, connection] of [...server.connections].entries()) {
+      jest.spyOn(connection, 'unsentBytes', 'get').mockReturnValue((sizes[at] ?? 0) * MIB);
+    }
+    const closed = () => sizes.filter((_, at) => clients[at]?.isClosed);
+    await world.advance(1800);
+    expect(closed()).toEqual([]);
+    heartbeat(clients.at(-1) as RawClient, 'active');
+    await world.advance(1500);
+    expect(closed()).toEqual([90, 70]);
+  });
+});
+
+test('idle connections are still closed after the server has had none', async () => {
+  const { world, connect } = await setUp({ maxIdleMs: 3000 });
+  for (let round = 0; round < 2; round++) {
+    const client = await connect();
+    await world.advance(8000);
+    expect(client.isClosed).toBe(true);
+  }
+});
+
+test('two calls that close the server both wait for its connections', async () => {
+  const { world, server, connect } = await setUp();
+  await connect();
+  const counts = [server.close(), server.close()].map(async (closing) => {
+    await closing;
+    return server.connectionCount;
+  });
+  expect(await world.outcome(Promise.all(counts))).toEqual([0, 0]);
+});
+
+describe('a throttled connection', () => {
+  async function throttled() {
+    const context = await setUp();
+    const client = await context.connect();
+    const [connection] = context.server.connections;
+    connection?.throttle(500);
+    return { ...context, client, connection };
+  }
+
+  test('waits for the latest throttle time', async () => {
+    const { world, executed, client, connection } = await throttled();
+    connection?.throttle(900);
+    heartbeat(client, 'g');
+    await world.advance(800);
+    expect(executed).toEqual([]);
+    await world.advance(200);
+    expect(executed).toEqual(['g']);
+  });
+
+  test.each([0, 1])('whose client ends after %i requests is served and closed', async (count) => {
+    const { world, client } = await throttled();
+    if (count > 0) heartbeat(client, 'g');
+    client.link.end();
+    await world.advance(600);
+    expect([client.responses().length, client.isClosed]).toEqual([count, true]);
+  });
+});
+
+test('a connection has at most 1000 requests in flight', async () => {
+  const { world, pending, executed, connect } = await setUp();
+  const client = await connect();
+  sync(client, 'released');
+  client.link.write(Buffer.concat(Array(1010).fill(heartbeatBytes('g', 1))));
+  await world.advance(100);
+  expect(executed).toHaveLength(1000);
+  pending[0]?.respond();
+  await world.advance(100);
+  expect(client.responses()).toHaveLength(1011);
+});
+
+test('a connection reads nothing while it has to wait for memory, and then continues', async () => {
+  const { world, server, executed, connect } = await setUp();
+  const client = await connect();
+  const [connection] = server.connections;
+  const mustWait = jest.spyOn(RequestMemoryPool.prototype, 'mustWait').mockReturnValue(true);
+  connection?.onMemoryChanged();
+  mustWait.mockRestore();
+  heartbeat(client, 'g');
+  await world.advance(100);
+  expect([executed, connection?.session.isReadingPaused]).toEqual([[], true]);
+  connection?.onMemoryChanged();
+  await world.advance(100);
+  expect([executed, connection?.session.isReadingPaused]).toEqual([['g'], false]);
 });

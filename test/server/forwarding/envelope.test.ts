@@ -1,9 +1,11 @@
 import { isIPv6 } from 'node:net';
 import fc from 'fast-check';
 import type { AnyApi } from '../../../src/protocol/api';
+import { AddRaftVoter } from '../../../src/protocol/apis/add-raft-voter';
 import { AlterPartition } from '../../../src/protocol/apis/alter-partition';
 import { CreateTopics } from '../../../src/protocol/apis/create-topics';
 import { DescribeQuorum } from '../../../src/protocol/apis/describe-quorum';
+import { RemoveRaftVoter } from '../../../src/protocol/apis/remove-raft-voter';
 import { decodeResponse, encodeBytes, withDefaults } from '../../../src/protocol/codec/codec';
 import { Reader } from '../../../src/protocol/codec/reader';
 import { ApiError, Errors } from '../../../src/protocol/errors';
@@ -78,7 +80,10 @@ describe('a forwarded request', () => {
   });
   const registry = new Registry([createTopics, alterPartition] as AnyHandler[]);
   const requests = new ForwardedRequestHandler(registry);
+  const removeCallback = () => undefined;
   const envelopeContext = {
+    receivedAtMs: 1234,
+    stopwatch: { elapsedMs: 5 },
     apiVersion: 0,
     correlationId: 99,
     clientId: 'broker-2',
@@ -90,7 +95,7 @@ describe('a forwarded request', () => {
       clientHost: '10.0.0.2',
       clientPort: 5000,
     }),
-    onClosed: () => () => undefined,
+    onClosed: () => removeCallback,
   } as unknown as RequestContext;
 
   const frameOf = (api: AnyApi, version: number, body: unknown): Buffer =>
@@ -135,12 +140,33 @@ describe('a forwarded request', () => {
           principal: { type: 'User', name: 'alice' },
           clientHost: '192.168.0.7',
           listenerType: 'controller',
+          clientId: 'me',
+          isForwarded: true,
         },
+        receivedAtMs: 1234,
+        stopwatch: envelopeContext.stopwatch,
       },
     ]);
+    expect(contexts[0]?.onClosed(jest.fn())).toBe(removeCallback);
     const reader = new Reader(responseData as Buffer);
     expect(readResponseHeader(reader, CreateTopics, 7)).toBe(7);
     expect(decodeResponse(CreateTopics, 7, reader)).toMatchObject({ topics: [] });
+  });
+
+  test('of this node’s own broker is handled as on the listener for controllers', async () => {
+    const principal = { type: 'User', name: 'bob' };
+    const session = envelopeContext.session.with({ listenerType: 'broker', principal });
+    const services = { settings: testSettings() } as Services;
+    const body = withDefaults(CreateTopics.request, { topics: [] } as never) as never;
+    await requests.handle(CreateTopics, body, { ...envelopeContext, session }, services, 6);
+    expect(contexts).toMatchObject([
+      {
+        apiVersion: 6,
+        correlationId: 99,
+        clientId: 'broker-2',
+        session: { principal, listenerType: 'controller', isForwarded: true },
+      },
+    ]);
   });
 
   test('that fails with an ApiError gets an error response inside the envelope', async () => {
@@ -174,6 +200,12 @@ describe('a forwarded request', () => {
       {},
       'INVALID_REQUEST',
     ],
+    [
+      'an unsupported version',
+      Buffer.concat([createRequest.subarray(0, 3), Buffer.of(99), createRequest.subarray(4)]),
+      {},
+      'UNSUPPORTED_VERSION',
+    ],
     ['an unsupported API', frameOf(DescribeQuorum, 1, { topics: [] }), {}, 'UNSUPPORTED_VERSION'],
   ] as const)('with %s is rejected', async (_what, data, change, code) => {
     expect(await run(Buffer.from(data), change)).toEqual({ errorCode: Errors[code] });
@@ -186,7 +218,11 @@ test('NOT_CONTROLLER is found at any level of a response', () => {
   expect(isNotController(CreateTopics, { topics: [{ errorCode: NOT_CONTROLLER }] })).toBe(true);
   expect(isNotController(CreateTopics, { errorCode: NOT_CONTROLLER })).toBe(true);
   const notLeader = { topics: [{ partitions: [{ errorCode: NOT_LEADER_OR_FOLLOWER }] }] };
-  expect(isNotController(DescribeQuorum, notLeader)).toBe(true);
+  for (const api of [DescribeQuorum, AddRaftVoter, RemoveRaftVoter]) {
+    expect(isNotController(api, { errorCode: 0, ...notLeader })).toBe(true);
+  }
+  const second = { topics: [{ errorCode: 0 }, { errorCode: NOT_CONTROLLER }] };
+  expect(isNotController(CreateTopics, second)).toBe(true);
   expect(isNotController(CreateTopics, notLeader)).toBe(false);
   expect(isNotController(CreateTopics, { topics: [{ errorCode: 0, bytes: Buffer.of(41) }] })).toBe(
     false,
