@@ -150,6 +150,8 @@ export class ListenerTls {
   #hash(settings: ScopedSettings): string {
     const hash = createHash('sha256');
     for (const name of TLS_SETTINGS) hash.update(`${JSON.stringify(settings.get(name))}\n`);
+    // With SASL, the same value has an effect only if it is the listener's own.
+    hash.update(`${settings.isOverridden('ssl.client.auth')}\n`);
     for (const name of ['ssl.keystore.location', 'ssl.truststore.location'] as const) {
       const location = settings.get(name);
       try {

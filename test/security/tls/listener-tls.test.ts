@@ -154,8 +154,11 @@ describe('reloading', () => {
     expect(() => tls.check(settings)).toThrow(missing);
   });
 
-  test('uses a changed setting although the files are the same', () => {
-    const { tls, settings } = createTls();
+  test.each([
+    ['SSL', 'none'],
+    ['SASL_SSL', 'required'],
+  ] as const)('applies ssl.client.auth of a %s listener if the node has %s', (protocol, ofNode) => {
+    const { tls, settings } = createTls({ 'ssl.client.auth': ofNode }, protocol);
     settings.applyDynamic(new Map([['listener.name.x.ssl.client.auth', 'required']]), new Map());
     tls.reload();
     expect(tls.server.rejectUnauthorized).toBe(true);
