@@ -94,8 +94,7 @@ describe('a listener', () => {
     ['far', 80, { far: 'ENOTFOUND' }, 'not an address of this machine'],
     ['far', 80, { far: 'EAI_AGAIN' }, 'not an address of this machine'],
     ['one', 80, { one: 'EMFILE' }, 'EMFILE'],
-  ])('on %j and port %i with the errors %j leaves nothing open', async (host, port, ...rest) => {
-    const [errors, message] = rest;
+  ])('on %j and port %i with %j leaves nothing open', async (host, port, errors, message) => {
     const { server, addresses } = fakeServer(errors);
     await expect(bindListener(server, planFor(host, port), {}, [])).rejects.toThrow(message);
     expect(addresses()).toEqual([]);

@@ -197,7 +197,7 @@ describe('a local connection', () => {
 
   test.each([true, false])('tells the handler its version and isConsole=%s', async (isConsole) => {
     const handler = REGISTRY.find(Heartbeat.key, 'broker') as AnyHandler;
-    const handle = jest.spyOn(handler, 'handle').mockReturnValue({ errorCode: 0 });
+    const handle = jest.spyOn(handler, 'handle').mockReturnValue({ errorCode: 0 } as never);
     const { connection } = connect(undefined, isConsole);
     await node.world.outcome(connection.request(Heartbeat, 3, HEARTBEAT));
     const [, context] = handle.mock.calls[0] ?? [];
