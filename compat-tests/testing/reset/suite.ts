@@ -100,9 +100,10 @@ async function check(
     await reset({ quietPeriod: 0 });
     await exchange('lm', '', added);
   }
-  // Clients log these even without a reset. Java logs each abort. kafkajs logs
+  // Clients log these even without a reset. Java logs each abort. kafkajs and Java log
   // CONCURRENT_TRANSACTIONS if a transaction begins before the previous markers are replicated.
-  const unrelated = /Aborting incomplete transaction|another concurrent operation/;
+  const unrelated =
+    /Aborting incomplete transaction|another concurrent operation|CONCURRENT_TRANSACTIONS/;
   const lines = host.output
     .slice(startupLines)
     .filter((line) => line !== '' && !unrelated.test(line));
