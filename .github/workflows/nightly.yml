@@ -1,5 +1,5 @@
 # Runs what takes too long for every change: `.ci/run --all --full`, in the jobs that scripts/ci.js
-# derives from the recorded times of its steps.
+# derives from the expected times of its steps.
 # It also tests the dependencies that a user would get today.
 name: nightly
 
