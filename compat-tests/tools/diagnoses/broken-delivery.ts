@@ -1,5 +1,5 @@
 /** Scenarios from public questions in which the records do not reach a consumer. */
-import type { RunningCluster } from '../../../src';
+import type { RunningBroker, RunningCluster } from '../../../src';
 import { LONG_TIMEOUT } from './fixture';
 import {
   allowBob,
@@ -94,17 +94,18 @@ export const BROKEN_DELIVERY: readonly Scenario[] = [
     broker: {
       settings: {
         listeners: 'PLAINTEXT://localhost:0,DOCKER://localhost:0',
-        'advertised.listeners': 'PLAINTEXT://localhost:0,DOCKER://kafka.invalid:29092',
+        'advertised.listeners': 'PLAINTEXT://localhost:0,DOCKER://kafka.invalid:0',
         'listener.security.protocol.map':
           'PLAINTEXT:PLAINTEXT,DOCKER:PLAINTEXT,CONTROLLER:PLAINTEXT',
       },
     },
     async run(fixture) {
-      const [outside, inside] = fixture.broker.brokers;
-      await fixture.join({ settings: { 'bootstrap.servers': outside } });
+      const [, advertised = ''] = (fixture.broker as RunningBroker).advertised;
+      const inside = advertised.replace('kafka.invalid', 'localhost');
+      await fixture.join();
       await fixture.send({ settings: { 'bootstrap.servers': inside } }, 'nothing');
     },
-    expected: ['unreachable-address', /kafka\.invalid:29092/],
+    expected: ['unreachable-address', /kafka\.invalid:\d+/],
   },
   {
     name: 'the listener does not offer the SASL mechanism',
