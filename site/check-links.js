@@ -9,6 +9,9 @@ import { createMarkdownRenderer } from 'vitepress';
 import { DOCS_DIR, isExternal, resolveLink } from './links.js';
 import { markdown } from './markdown.js';
 
+/** The link of a button or a feature on the landing page. */
+const FRONT_MATTER_LINK = /(?<=^ +link: '?)[^\s']+/gm;
+
 const parser = await createMarkdownRenderer(DOCS_DIR, markdown);
 const tokensByPath = new Map();
 
@@ -18,9 +21,11 @@ function readTokens(path) {
 }
 
 function findLinks(pagePath) {
-  return readTokens(pagePath)
+  const linksInText = readTokens(pagePath)
     .flatMap((block) => block.children ?? [])
     .flatMap((token) => token.attrGet('href') ?? token.attrGet('src') ?? []);
+  const linksInFrontMatter = readFileSync(pagePath, 'utf8').match(FRONT_MATTER_LINK) ?? [];
+  return [...linksInText, ...linksInFrontMatter];
 }
 
 function isDead(href, pagePath) {

@@ -26,7 +26,6 @@ export function resolveLink(href, pagePath) {
 export function rewriteLink(href, pagePath) {
   if (isExternal(href)) return href;
   const { path, anchor } = resolveLink(href, pagePath);
-  if (path === join(DOCS_DIR, 'README.md')) return href.replace('README.md', 'index.md');
   if (path.startsWith(DOCS_DIR + sep) && path.endsWith('.md')) return href;
 
   const view = statSync(path, { throwIfNoEntry: false })?.isDirectory() ? 'tree' : 'blob';

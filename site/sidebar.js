@@ -1,4 +1,4 @@
-/** Derives the sidebar from the home page, so that there is only one list of pages. */
+/** Derives the sidebar from docs/README.md, so that there is only one list of pages. */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -30,16 +30,25 @@ export default defineConfig({
   base: `${process.env.SITE_BASE_PATH ?? ''}/`,
   srcDir: DOCS_DIR,
   cacheDir: 'node_modules/.cache',
-  rewrites: { 'README.md': 'index.md' },
   // `check-links.js` runs before the build. Unlike VitePress, it accepts links to localhost.
   ignoreDeadLinks: true,
   markdown,
   themeConfig: {
     logo: iconUrl,
+    nav: [
+      { text: 'Install', link: '/guides/install' },
+      { text: 'Documentation', link: '/README' },
+      { text: 'Limits', link: '/reference/differences' },
+    ],
     socialLinks: [{ icon: 'github', link: REPOSITORY_URL }],
     sidebar: createSidebar(),
     outline: [2, 3],
     search,
+    footer: {
+      message:
+        'ottla is licensed under Apache-2.0. Apache Kafka is a trademark of the Apache Software ' +
+        'Foundation, which does not endorse ottla.',
+    },
   },
   vite: {
     plugins: [sitePackages],

@@ -20,7 +20,7 @@ const HTML_BY_MARKDOWN = {
   'A List<T>': 'A List&lt;T&gt;',
   'Braces {a}': '<p>Braces {a}</p>',
   'Before<!-- <comment> -->after': '<p>Beforeafter</p>',
-  '[home](README.md#ottla)': 'href="./#ottla"',
+  '[index](README.md#get-started)': 'href="./README.html#get-started"',
   '[file](../LICENSE)': 'href="https://github.com/alice/broker/blob/HEAD/LICENSE"',
   '[directory](../src/)': 'href="https://github.com/alice/broker/tree/HEAD/src"',
   '[data](alerts.yml)': 'href="https://github.com/alice/broker/blob/HEAD/docs/alerts.yml"',
@@ -61,11 +61,15 @@ function checkRendering(): Promise<void> {
 }
 
 function checkDeadLinks(): Promise<void> {
-  const paragraphs = [...DEAD_LINKS.map((href) => `[text](${href})`), '![picture](missing.png)'];
+  const paragraphs = [
+    '---\nfeatures:\n  - title: text\n    link: feature.md\n---',
+    ...DEAD_LINKS.map((href) => `[text](${href})`),
+    '![picture](missing.png)',
+  ];
   return withPage(paragraphs, async (cwd) => {
     const { exitCode, stderr } = await run('npm', ['run', 'site'], { ...BUILD_OPTIONS, cwd });
     const reported = stderr.match(/(?<=sample\.md has a dead link: ).+/g);
-    assert.deepEqual(reported, [...DEAD_LINKS, 'missing.png'], stderr);
+    assert.deepEqual(reported, [...DEAD_LINKS, 'missing.png', 'feature.md'], stderr);
     assert.equal(exitCode, 1);
     // VitePress would fail on the picture too, which must not hide a check that only warns.
     assert.doesNotMatch(stderr, /build error/);
