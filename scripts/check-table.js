@@ -174,6 +174,7 @@ module.exports = {
   'docs/guides/containers.md': 'image',
   'docs/guides/faults.md': 'examples packages',
   'docs/guides/junit.md': 'packages',
+  'docs/guides/lost-messages.md': 'examples',
   'docs/guides/moving-to-kafka.md': 'moving',
   'docs/guides/pytest.md': 'packages',
   'docs/guides/schema-registry.md': 'examples registry-serializers',

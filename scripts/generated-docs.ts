@@ -47,6 +47,7 @@ function listPages(): string[] {
 export function generatedDocs(): ReadonlyMap<string, string> {
   return new Map([
     ['../README.md', fillBlocks('README.md')],
+    ['index.md', fillBlocks('docs/index.md')],
     ['../packages/python/README.md', fillBlocks('packages/python/README.md')],
     ...listPages().map((page) => [page, fillBlocks(`docs/${page}`)] as const),
     ['reference/apis.md', apisText()],

@@ -283,22 +283,11 @@ describe('the package', () => {
   });
 });
 
-test.each(['npm ci && npm start', 'npm ci && npm test'])(
-  'the README shows `%s` right after its first paragraph',
-  (command) => {
-    expect(read('README.md').split('\n').slice(0, 12).join('\n')).toContain(command);
-  },
-);
-
 test('the test that CONTRIBUTING.md shows is one that runs', () => {
   const [, block = ''] = /```ts\n(.+?)```/s.exec(read('CONTRIBUTING.md')) ?? [];
   const code = block.replace(/^ {3}/gm, '');
   expect(code).toContain('test(');
   expect(read('test/server/handlers/old-clients.test.ts')).toContain(code);
-});
-
-test('the README has at most 140 lines', () => {
-  expect(read('README.md').trimEnd().split('\n').length).toBeLessThanOrEqual(140);
 });
 
 test('the index of the documentation names every page', () => {

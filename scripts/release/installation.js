@@ -9,6 +9,9 @@ const FENCE = '```';
 const formatCode = (language, ...lines) => [FENCE + language, ...lines, FENCE].join('\n');
 const isOnGitHub = ({ repository }) => repository !== null;
 const getOwner = (repository) => repository.split('/')[0].toLowerCase();
+const getSiteUrl = (repository) =>
+  `https://${getOwner(repository)}.github.io/${repository.split('/')[1]}/`;
+const getTarballName = ({ version }) => `ottla-${version}.tgz`;
 
 /** The tag that follows the newest release of a major version. Users of the action name it. */
 const getMajorTag = (version) => `v${version.split('.')[0]}`;
@@ -36,18 +39,30 @@ function describeBuild(target) {
   return `ottla has no release yet. Run \`${command}\` in a clone of its repository, and then:`;
 }
 
-function describeNpm(release) {
-  if (release.registries.npm) return [formatCode('sh', 'npm install -D ottla')];
-  const file = `ottla-${release.version}.tgz`;
+function formatNpmCommands(release) {
+  if (release.registries.npm) return formatCode('sh', 'npm install -D ottla');
+  const file = getTarballName(release);
+  const fetch = isOnGitHub(release)
+    ? `curl -fsSLO ${getDownloadUrl(release, file)}`
+    : `cp path/to/clone/release/${file} .`;
   // npm 12 refuses a dependency that is a URL, also in `npm ci`.
-  const install = `npm install -D ./${file}`;
+  return formatCode('sh', fetch, `npm install -D ./${file}`);
+}
+
+function describeNpm(release) {
+  const commands = formatNpmCommands(release);
+  if (release.registries.npm) return [commands];
   // GitHub's .gitignore for Node.js has *.tgz.
-  const advice = `Commit that file with \`git add -f ${file}\`, because \`npm ci\` needs it.`;
-  if (isOnGitHub(release)) {
-    return [formatCode('sh', `curl -fsSLO ${getDownloadUrl(release, file)}`, install), advice];
-  }
-  const copy = `cp path/to/clone/release/${file} .`;
-  return [describeBuild('npm'), formatCode('sh', copy, install), advice];
+  const add = `git add -f ${getTarballName(release)}`;
+  const advice = `Commit that file with \`${add}\`, because \`npm ci\` needs it.`;
+  return isOnGitHub(release) ? [commands, advice] : [describeBuild('npm'), commands, advice];
+}
+
+/** Before the first release, there is no site, and the README begins with a clone. */
+function describeTop(release) {
+  if (!isOnGitHub(release)) return [];
+  const siteUrl = getSiteUrl(release.repository);
+  return [`Read [the documentation](${siteUrl}), or install ottla:`, formatNpmCommands(release)];
 }
 
 function describePip(release) {
@@ -134,6 +149,7 @@ function describeCi(release) {
 
 /** The keys are the names in `<!-- install: NAME -->`. Each function returns paragraphs. */
 const INSTRUCTIONS = {
+  top: describeTop,
   npm: describeNpm,
   pip: describePip,
   maven: describeMaven,

@@ -1,9 +1,9 @@
-/** The documents must name the versions, results and settings that the suites really have. */
+/** The documents must name the versions, results, settings and figures that we really tested. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseExpected } from '../../compat-tests/clients/kafkajs/results';
 import { TEST_COUNT } from '../../compat-tests/clients/librdkafka/suite';
-import { findCodeBlocks, readCodeBlocks } from '../../compat-tests/support/code-blocks';
+import { readCodeBlocks } from '../../compat-tests/support/code-blocks';
 import { neededSettings } from '../../compat-tests/support/docs';
 import { ROOT } from '../support/root';
 
@@ -62,17 +62,25 @@ describe("the clients' own test suites", () => {
 
   test.each([
     ['README.md', 'kafkajs'],
+    ['docs/index.md', 'kafkajs'],
+    ['docs/index.md', 'librdkafka'],
     [COMPATIBILITY_PAGE, 'kafkajs'],
     [COMPATIBILITY_PAGE, 'librdkafka'],
   ] as const)('%s shows the last line that the suite %s prints', (page, suite) => {
     const { passed, skipped } = expectedCounts[suite];
-    expect(findCodeBlocks(page, `npm run compat -- ${suite}`)[0]).toContain(
-      `\n${passed} passed, 0 failed, ${skipped} skipped\n`,
-    );
+    expect(readText(page)).toMatch(RegExp(`\\s${passed} passed, 0 failed, ${skipped} skipped`));
   });
 
   test.each(['kafkajs', 'librdkafka'])('the page lists the settings for %s', (suite) => {
     const settings = neededSettings(join(ROOT, `compat-tests/clients/${suite}/cluster.properties`));
     expect(readCodeBlocks(COMPATIBILITY_PAGE, 'properties')).toContain(`${settings.join('\n')}\n`);
   });
+});
+
+test.each(['README.md', 'docs/index.md'])('%s quotes only measured times and sizes', (page) => {
+  const [, fromHeading = ''] = readText('docs/reference/performance.md').split('## Startup and');
+  const [section = ''] = fromHeading.split('\n## ');
+  const figures = readText(page).match(/\d[\d.]* (s|ms|MiB)\b/g) ?? [];
+  expect(figures).not.toEqual([]);
+  expect(figures.filter((figure) => !section.includes(`| ${figure} |`))).toEqual([]);
 });

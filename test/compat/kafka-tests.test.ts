@@ -48,7 +48,8 @@ describe('the table of expected results', () => {
     expect(() => checkCoverage(rows, ['A#a', 'A#b', 'A#c'])).toThrow('no row for A#c');
   });
 
-  test.each(['README.md', 'docs/reference/compatibility.md'])('has the figures in %s', (page) => {
+  const pages = ['README.md', 'docs/index.md', 'docs/reference/compatibility.md'];
+  test.each(pages)('has the figures in %s', (page) => {
     const rows = readExpectations();
     const count = (wanted: Status) => rows.filter(({ status }) => status === wanted).length;
     const text = readFileSync(join(ROOT, page), 'utf8').replace(/(\d),(\d)/g, '$1$2');

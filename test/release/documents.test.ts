@@ -27,6 +27,7 @@ const USER_TEXT = [
     readdirSync(join(ROOT, dir)).map((name) => `${dir}/${name}`),
   ),
   ...['.', 'docs', 'packages/python'].map((dir) => `${dir}/README.md`),
+  'docs/index.md',
   ...['junit', 'quarkus', 'spring-boot'].map((name) => `examples/${name}/pom.xml`),
   'examples/junit/build.gradle.kts',
   'examples/spring-boot/build.gradle',
@@ -76,6 +77,26 @@ test.each([
   expect(findLines(UNRELEASED, command)).toEqual([]);
   expect(findLines({ ...LATER, registries }, command)).toEqual([]);
   expect(findLines({ ...LATER, registries: { [registry]: true } }, command)).not.toEqual([]);
+});
+
+describe.each([
+  ['before the first release', UNRELEASED, []],
+  ['after a release on GitHub', FIRST, ['https://ann.github.io/broker/', 'npm install -D ./ottla']],
+  ['after a release on npm', LATER, ['https://bob.github.io/ottla/', 'npm install -D ottla']],
+])('%s, the README', (_, release, releaseTexts) => {
+  const readme: string = updateForRelease(read('README.md'), latest, release);
+
+  test('says what to type before its picture and its first section', () => {
+    const [top] = readme.split(/^(?:!\[|## )/m);
+    for (const text of [...releaseTexts, 'npm ci && npm start', 'npm ci && npm test']) {
+      expect(top).toContain(text);
+    }
+  });
+
+  test('has at most 450 words outside code blocks', () => {
+    const prose = readme.replace(/^```.*?^```/gms, '');
+    expect(prose.trim().split(/\s+/).length).toBeLessThanOrEqual(450);
+  });
 });
 
 test('no page fetches ottla from Docker Hub', () => {

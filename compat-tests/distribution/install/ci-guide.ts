@@ -27,7 +27,61 @@ export const recipeCases: OwnBrokersSuite['cases'] = [
       await rejects(once(socket.unref(), 'connect'), { code: 'ECONNREFUSED' });
     },
   },
+  ...['README.md', GUIDE].map((page) => ({
+    name: `the command in ${page} runs a compose file's broker, and keeps the tests' exit code`,
+    run: async () => {
+      const [command] = findCodeBlocks(page, 'ottla exec docker-compose.yml');
+      for (const exitCode of [0, 3]) await checkComposeCommand(command, exitCode);
+    },
+  })),
 ];
+
+function createComposeFile(port: number): string {
+  return `
+services:
+  zookeeper:
+    image: confluentinc/cp-zookeeper:7.6.0
+    environment: { ZOOKEEPER_CLIENT_PORT: 2181 }
+  kafka:
+    image: confluentinc/cp-kafka:7.6.0
+    ports: ['${port}:9092']
+    environment:
+      KAFKA_ZOOKEEPER_CONNECT: zookeeper:2181
+      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://localhost:${port}
+      KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: 1
+      KAFKA_NUM_PARTITIONS: 6
+  topics:
+    image: confluentinc/cp-kafka:7.6.0
+    command: kafka-topics --bootstrap-server kafka:9092 --create --topic orders
+`;
+}
+
+/** Runs the command in a project whose tests know only the port that its compose file publishes. */
+async function checkComposeCommand(command: string, exitCode: number): Promise<void> {
+  const port = await freePort();
+  const { path: cwd, end } = temporaryDir();
+  try {
+    const test = `ottla topics list -b localhost:${port} && exit ${exitCode}`;
+    writeFileSync(join(cwd, 'docker-compose.yml'), createComposeFile(port));
+    writeFileSync(join(cwd, 'package.json'), JSON.stringify({ scripts: { test } }));
+    const binDir = join(cwd, 'node_modules/.bin');
+    writePrograms(binDir, test);
+    const finished = await run('sh', ['-c', `PATH="${binDir}:$PATH"\n${command}`], { cwd });
+    equal(finished.exitCode, exitCode, finished.stdout + finished.stderr);
+    match(finished.stdout, /orders\s+6\b/);
+  } finally {
+    end();
+  }
+}
+
+/** Writes the command `ottla`, and a `make` that runs the shell command `test`. */
+function writePrograms(dir: string, test: string): void {
+  const programs = { ottla: `exec '${process.execPath}' '${COMMAND}' "$@"`, make: test };
+  mkdirSync(dir, { recursive: true });
+  for (const [name, line] of Object.entries(programs)) {
+    writeFileSync(join(dir, name), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
+  }
+}
 
 /** Returns the first script that contains `text`, with a free port instead of the default. */
 export async function readRecipe(text: string): Promise<string> {
@@ -40,13 +94,7 @@ export async function checkRecipe(script: string, runProgram: typeof run): Promi
   for (const exitCode of [0, 3]) {
     const { path: cwd, end } = temporaryDir();
     try {
-      const programs = {
-        ottla: `exec '${process.execPath}' '${COMMAND}' "$@"`,
-        make: `ottla topics list && exit ${exitCode}`,
-      };
-      for (const [name, line] of Object.entries(programs)) {
-        writeFileSync(join(cwd, name), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
-      }
+      writePrograms(cwd, `ottla topics list && exit ${exitCode}`);
       const finished = await runProgram('sh', ['-c', `PATH="$PWD:$PATH"\n${script}`], { cwd });
       equal(finished.exitCode, exitCode, finished.stdout + finished.stderr);
       match(finished.stdout, /orders\s+6\b/);

@@ -166,22 +166,10 @@ async function inGuide(
   }).finally(postgres.stop);
 }
 
-/** The README shows only the first line of the failure message. */
-const VERDICT_DETAILS = [
-  '0.02 s  the test called sink.fail()',
-  '0.02 s  the test produced input 9',
-  '0.12 s  wallet committed offset 9 of deposits-0',
-  '0.13 s  the test undid sink.fail()',
-  'This verdict assumes that sink.fail() looks like an outage, not like bad data. ' +
-    'If the service saves failed messages in another table, make that one fail too.',
-  'Suggested fix: await the write, and let its error leave the handler. ' +
-    'If the service skips messages that it has seen, mark each only after its write.',
-];
-
-/** Matches the lines of the README's failure message in their order, with any numbers. */
-function readmeVerdict(): RegExp {
-  const [verdict] = findCodeBlocks('README.md', 'wallet loses messages');
-  const lines = [verdict.trim(), ...VERDICT_DETAILS];
+/** Matches the lines of the guide's failure message in their order, with any numbers. */
+function readVerdict(): RegExp {
+  const [verdict] = findCodeBlocks('docs/guides/lost-messages.md', 'wallet loses messages');
+  const lines = verdict.trim().split(/\n */);
   const patterns = lines.map((line) => line.replace(/[.()]/g, '\\$&').replace(/\d+/g, '\\d+'));
   return new RegExp(patterns.join('.*'), 's');
 }
@@ -196,10 +184,10 @@ const GUIDE: readonly Case[] = [
   },
   ...variants('wallets', [
     {
-      name: 'the broken wallet of the guide also loses messages, as the README shows',
+      name: 'the broken wallet of the guide also loses messages, as the guide shows',
       run: () =>
         rejects(inGuide('lost-messages', 'wallet.js', 'at-least-once'), {
-          message: readmeVerdict(),
+          message: readVerdict(),
         }),
     },
     {
@@ -301,6 +289,18 @@ export const suites: readonly OwnBrokersSuite[] = [
           writeFileSync(file, source + source.slice(source.indexOf('test(')));
           const output = await runScript(dir, { script: 'first-test', args: ['billing'] });
           match(output, /Tests:\s+2 passed/);
+        }),
+    },
+    {
+      name: "with the recipe 'first-test', a test that expects no invoice passes alone",
+      isLong: true,
+      run: () =>
+        inExamples(async (dir) => {
+          const file = join(dir, 'first-test', 'billing.test.js');
+          const source = readFileSync(file, 'utf8').replace('paid: true', 'paid: false');
+          writeFileSync(file, source.replace("'invoices', 1", "'invoices', 0"));
+          const output = await runScript(dir, { script: 'first-test', args: ['billing'] });
+          match(output, /Tests:\s+1 passed/);
         }),
     },
     shop({
