@@ -304,7 +304,9 @@ export const PERMANENT_DIFFERENCES = {
     kafka:
       'One connection can open all of `group.share.max.share.sessions`. Every other member then ' +
       'gets SHARE_SESSION_LIMIT_REACHED.',
-    ottla: 'The user or connection with the most sessions [loses one](share-groups.md#limits).',
+    ottla:
+      'The user or connection with the most sessions ' +
+      '[loses one](share-groups.md#limits-of-share-groups).',
     reason: 'One client must not lock out all others.',
   },
   'schemas-topic': {
