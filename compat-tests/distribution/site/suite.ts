@@ -8,6 +8,7 @@ import { run, runOrThrow } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
 import { copyWorkingTree } from '../../support/working-tree';
 import { needs } from '../packages/support';
+import { checkSearch } from './search';
 
 const BUILD_OPTIONS = {
   env: { GITHUB_REPOSITORY: 'alice/broker', SITE_BASE_PATH: '/broker' },
@@ -57,6 +58,7 @@ function checkRendering(): Promise<void> {
     const missing = Object.values(HTML_BY_MARKDOWN).filter((part) => !html.includes(part));
     assert.deepEqual(missing, []);
     assert.ok(html.includes('href="/broker/guides/pytest.html"'), 'The sidebar lacks a guide.');
+    checkSearch(join(cwd, 'site'));
   });
 }
 
@@ -81,7 +83,10 @@ export const suite: OwnBrokersSuite = {
   broker: 'own',
   missing: needs('git'),
   cases: [
-    { name: "the site builds under a base path, from GitHub's Markdown", run: checkRendering },
+    {
+      name: "the site builds under a base path from GitHub's Markdown, and its search works",
+      run: checkRendering,
+    },
     {
       name: 'a dead link to a page, heading, picture or file fails the build',
       run: checkDeadLinks,
