@@ -7,12 +7,14 @@ import { groupBy } from '../../base/group-by';
 import type { Offset } from '../../base/ids';
 import { Fetch } from '../../protocol/apis/fetch';
 import * as batch from '../../protocol/records/batch';
-import { batchPositions } from '../../protocol/records/batches';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
+import { deliveredBatches } from '../../protocol/records/fetched';
 import { readRecords } from '../../protocol/records/record';
 import { NO_BYTES } from '../../protocol/schema';
 import { type ClusterClient, catchRequestError, isRequestError } from '../admin/cluster-client';
+import type { FetchResult } from '../admin/fetcher';
 import { inspect } from '../admin/inspect';
+import { ISOLATION_LEVELS } from '../admin/partitions';
 import { countMessages } from '../admin/unread-messages';
 import type { FetchTrace, Trace } from '../observer/reports/consumer-traces';
 import { getLastSeenAgoMs, isOpen, isSameClient } from './connections';
@@ -33,6 +35,8 @@ export const MAX_READ_PARTITIONS = 50;
 const MAX_READ_OFFSETS = 1000;
 /** Only one record is needed, and a broker returns the first batch even if it is larger. */
 const MAX_FETCH_BYTES = 1024;
+/** A Fetch can return only markers and aborted records, and then the next one continues. */
+const MAX_FETCHES_PER_RECORD = 10;
 /** A longer key is cut, so that the sentence stays readable. */
 const MAX_KEY_BYTES = 60;
 /** A control character, or the replacement for bytes that are not UTF-8. */
@@ -153,39 +157,65 @@ function listPossibleOwners(trace: Trace, fetch: FetchTrace, members: readonly T
 
 /**
  * Names the first record at or after an offset, as in "the record at offset 1 in partition 0 of
- * orders (key k1)". It sends a normal Fetch, so the key needs the ACL to read the topic. It can
- * name an aborted record, and names `fromOffset` if the Fetch fails or returns only markers.
+ * orders (key k1)". It sends a normal Fetch, so the key needs the ACL to read the topic. It skips
+ * aborted records if the consumer is known to do so, and names `fromOffset` if it finds no record.
  */
 export async function describeRecord(
-  { client }: Facts,
+  facts: Facts,
   partition: PartitionFacts,
   fromOffset: Offset,
 ): Promise<Phrase> {
-  const batches = await fetchBatches(client, partition, fromOffset);
-  const { offset, detail } = summarizeFirstRecord(batches, fromOffset);
+  const { offset, detail } = await findFirstRecord(facts, partition, fromOffset);
   const record = msg`the record at offset ${offset} in ${formatPartition(partition)}`;
   return detail === undefined ? record : msg`${record} (${detail})`;
 }
 
-/** Returns no bytes if the Fetch fails, because a record can be named without its key. */
-async function fetchBatches(
+async function findFirstRecord(
+  facts: Facts,
+  partition: PartitionFacts,
+  fromOffset: Offset,
+): Promise<RecordSummary> {
+  const reader = partition.fetch ?? listUncommittedFetches(facts, partition)[0];
+  const isolationLevel =
+    ISOLATION_LEVELS[reader?.trace.isReadCommitted ? 'committed' : 'uncommitted'];
+  let offset = fromOffset;
+  for (let fetchCount = 0; fetchCount < MAX_FETCHES_PER_RECORD; fetchCount++) {
+    const result = await fetchPartition(facts.client, partition, offset, isolationLevel);
+    const batches = result?.records ?? NO_BYTES;
+    const aborted = result?.abortedTransactions ?? [];
+    try {
+      const { positions, nextOffset } = deliveredBatches(batches, offset, aborted);
+      if (positions[0] !== undefined) return summarizeFirstRecord(batches, positions[0], offset);
+      if (nextOffset <= offset) break;
+      offset = nextOffset;
+    } catch (error) {
+      if (!(error instanceof CorruptRecordError)) throw error;
+      return { offset, detail: msg`a transaction marker near it is corrupt` };
+    }
+  }
+  return { offset: fromOffset };
+}
+
+/** Returns undefined if the Fetch fails, because a record can be named without its key. */
+async function fetchPartition(
   client: ClusterClient,
   { topic, partition, leader }: PartitionFacts,
   offset: Offset,
-): Promise<Uint8Array> {
+  isolationLevel: number,
+): Promise<Pick<FetchResult, 'records' | 'abortedTransactions'> | undefined> {
   const partitions = [
     { partition, fetchOffset: BigInt(offset), partitionMaxBytes: MAX_FETCH_BYTES },
   ];
-  const request = { maxWaitMs: 0, minBytes: 1, topics: [{ topic, partitions }] };
+  const request = { maxWaitMs: 0, minBytes: 1, isolationLevel, topics: [{ topic, partitions }] };
   const response = await catchRequestError(() => client.sendToBroker(leader, Fetch, request));
-  if (isRequestError(response)) return NO_BYTES;
-  return response.responses[0]?.partitions[0]?.records ?? NO_BYTES;
+  return isRequestError(response) ? undefined : response.responses[0]?.partitions[0];
 }
 
-function summarizeFirstRecord(batches: Uint8Array, fromOffset: Offset): RecordSummary {
-  const position = batchPositions(batches).find((start) => !batch.isControl(batches, start));
-  if (position === undefined) return { offset: fromOffset };
-
+function summarizeFirstRecord(
+  batches: Uint8Array,
+  position: number,
+  fromOffset: Offset,
+): RecordSummary {
   const firstOffset = Math.max(fromOffset, batch.baseOffset(batches, position));
   const codec = batch.COMPRESSION_TYPES[batch.compressionId(batches, position)];
   // Decompressing a batch could delay other clients.
