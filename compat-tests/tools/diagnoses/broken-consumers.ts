@@ -302,7 +302,7 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
     name: 'records arrive faster than the handler processes them',
     library: JS,
     run: withTraffic({ handlerMs: 100 }, 30),
-    expected: ['backlog', /lag is up to \d{3} records/],
+    expected: ['backlog', /has up to \d{3} unread records/],
     isOnlySymptom: true,
   },
   {

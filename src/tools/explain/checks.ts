@@ -192,12 +192,13 @@ function checkBacklogByGroupType(facts: Facts): Promise<Finding | undefined> {
 }
 
 /**
- * Whether the backlog must not be checked after this finding. The backlog names the oldest
- * uncommitted record, which `no-members` already does. An injected fault could delay the Fetch that
- * reads the record's key.
+ * Whether the backlog must not be checked after this finding. It would repeat a finding that
+ * already says which records are waiting. An injected fault could delay the Fetch that reads the
+ * record's key.
  */
 function suppressesBacklog({ cause, isProblem }: Finding): boolean {
-  return isProblem && (cause === 'no-members' || cause === 'injected-fault');
+  if (cause === 'full-window') return true;
+  return isProblem && ['stuck', 'no-members', 'unassigned', 'injected-fault'].includes(cause);
 }
 
 /** Problems come first. Idle members come last, because they can be intended as standbys. */

@@ -2,6 +2,7 @@
 import { isTypo } from '../../base/closest';
 import { listGroupsUnsorted } from '../admin/groups';
 import type { FetchTrace, Trace } from '../observer/reports/consumer-traces';
+import type { Departure } from '../observer/reports/evidence';
 import { explainInjectedFault, explainUnreachableAddress, isAwaitingTopic } from './client-errors';
 import { explainClientsWithoutGroup, formatHints } from './clients-without-group';
 import { getLastSeenAgoMs, isOpen, isRecent } from './connections';
@@ -121,12 +122,13 @@ export async function checkLeftWithoutCommit(facts: Facts): Promise<Finding | un
 
   const agesMs = await fetchRecordAgesMs(facts, [partition], () => offset);
   const record = await describeRecord(facts, partition, offset);
+  const departure = facts.departures.find(({ clientId }) => clientId === trace.clientId);
+  const lastFetch = msg`last fetched ${formatAgo(fetch.idleMs)}`;
+  const activity = departure ? msg`${lastFetch} and left ${formatDeparture(departure)}` : lastFetch;
   const parts = joinSentences(
     msg`${describeEmptyGroup(facts)}, and the last one left without committing ${record}: look in
-      the log of the client ${formatClient(trace.clientId)}, which last fetched
-      ${formatAgo(fetch.idleMs)}.`,
+      the log of the client ${formatClient(trace.clientId)}, which ${activity}.`,
     describeRecordAge(agesMs.get(partition)),
-    describeLastDeparture(facts),
   );
   return { cause: 'no-members', isProblem: true, parts };
 }
@@ -226,16 +228,19 @@ function adviseToStartConsumer(facts: Facts, clientFindings: readonly Finding[])
 function describeLastDeparture({ departures }: Facts): Phrase | undefined {
   const [departure] = departures;
   if (departure === undefined) return undefined;
-
-  const { pollIntervalMs, detail } = departure;
   const client = formatClient(departure.clientId);
+  return msg`The client ${client} left the group ${formatDeparture(departure)}.`;
+}
+
+/** Says when a client left, and why if that is known. */
+function formatDeparture(departure: Departure): Phrase {
+  const { pollIntervalMs, detail } = departure;
   const time = formatAgo(departure.lastAgoMs);
   if (departure.isOpen && pollIntervalMs !== null && detail === null) {
-    return msg`The client ${client} left the group ${time}, but is still connected, which happens if
-      it unsubscribes or does not poll within its ${formatCode('max.poll.interval.ms')} of
-      ${pollIntervalMs}.`;
+    return msg`${time}, but is still connected, which happens if it unsubscribes or does not poll
+      within its ${formatCode('max.poll.interval.ms')} of ${pollIntervalMs}`;
   }
-  return msg`The client ${client} left the group ${time}${formatDetail(detail)}.`;
+  return msg`${time}${formatDetail(detail)}`;
 }
 
 /** Returns the group's last commit if it came from a non-member, such as a tool. */

@@ -37,9 +37,10 @@ export async function checkRepeatedRecord(facts: Facts): Promise<Finding | undef
     if (offset === undefined || !(await mayHaveMessages(facts, partition, offset))) continue;
 
     const record = await describeRecord(facts, partition, offset);
+    const reader = formatReader(facts, partition) ?? 'consumer';
     const parts = msg`${describeGroup(facts.description)} has fetched ${record} repeatedly, and has
-      not committed it: check the consumer's log for an error about this record or another in its
-      batch, and fix the handler or skip the record.`;
+      not committed it: check the log of the ${reader} for an error about this record or another in
+      its batch, and fix the handler or skip the record.`;
     return { cause: 'stuck', isProblem: true, parts };
   }
   return undefined;
@@ -87,12 +88,12 @@ export async function checkBacklog(
     getFirstUnfinishedOffset(oldestPartition),
   );
   const totalLag = sum(laggingPartitions.map(getLag));
-  const summary = facts.isPartial
-    ? msg`${describeGroup(description)} has not ${verb} ${record}, and its lag is unknown.`
-    : msg`${describeGroup(description)} has not ${verb} ${record}, and its lag is up to
-        ${pluralize(totalLag, 'record')}.`;
+  // This is not Kafka's lag, which leaves out the partitions without a commit.
+  const unread = facts.isPartial
+    ? 'an unknown number of unread records'
+    : `up to ${pluralize(totalLag, 'unread record')}`;
   const parts = joinSentences(
-    summary,
+    msg`${describeGroup(description)} has not ${verb} ${record}, and has ${unread}.`,
     describeRecordAge(agesMs.get(oldestPartition)),
     describeReader(oldestPartition),
   );
@@ -111,10 +112,14 @@ function sortOldestFirst(
   return [...withAge, ...withoutAge];
 }
 
-function describeLastFetch(facts: Facts, partition: PartitionFacts): Phrase {
+function describeLastFetch(facts: Facts, partition: PartitionFacts): Phrase | undefined {
   const { coordinatorTrace, fetch, leader } = partition;
   const reader = formatReader(facts, partition);
-  if (reader === undefined) return msg`The group reports no member for this partition.`;
+  if (reader === undefined) {
+    // The main finding about a group without members already says why nobody reads.
+    if (facts.description.members.length === 0) return undefined;
+    return msg`The group reports no member for this partition.`;
+  }
   if (fetch !== undefined) {
     return msg`The ${reader} last fetched ${formatAgo(fetch.idleMs)}, at offset ${fetch.offset}.`;
   }

@@ -18,6 +18,7 @@ import type { Finding } from './finding';
 import { getFirstUnfinishedOffset, getLag, type PartitionFacts } from './partition-facts';
 import { explainOpenTransaction, formatResetCommand } from './positions';
 import { checkBacklog } from './progress';
+import { describeRecord } from './records';
 import {
   describeGroup,
   formatCode,
@@ -72,9 +73,7 @@ export async function checkShareBacklog(groupFacts: Facts): Promise<Finding | un
   return checkBacklog(facts, (partition) => {
     const offset = getFirstUnfinishedOffset(partition);
     const lock = listLocks(facts, partition).find(({ firstOffset }) => firstOffset <= offset);
-    if (lock === undefined) return msg`No member is known to hold it.`;
-    return msg`It has been held by ${formatHolder(facts, lock)} for ${formatDuration(lock.heldMs)},
-      in delivery attempt ${lock.deliveryCount}.`;
+    return lock === undefined ? msg`No member is known to hold it.` : describeLock(facts, lock);
   });
 }
 
@@ -82,18 +81,18 @@ export async function checkShareBacklog(groupFacts: Facts): Promise<Finding | un
  * Reports a record that blocks its partition. A share group may lock only a window of offsets that
  * starts at its first unacknowledged record, so that record can hold back all later ones.
  */
-function checkFullWindow(facts: ShareFacts): Finding | undefined {
+async function checkFullWindow(facts: ShareFacts): Promise<Finding | undefined> {
   for (const partition of facts.partitions) {
     const locks = listLocks(facts, partition);
     const lock = locks.find(({ isBlocking }) => isBlocking);
     const areAllRecordsDelivered = partition.shareLag === countLockedOffsets(locks);
     if (lock === undefined || areAllRecordsDelivered) continue;
 
-    const parts = msg`${describeGroup(facts.description)} gets no new records from
-      ${formatPartition(partition)}, because ${formatHolder(facts, lock)} has not acknowledged
-      offset ${lock.firstOffset}, and the group is as far ahead of it as
-      ${formatCode('share.partition.max.record.locks')} allows: make the member accept, release or
-      reject the record, or raise that setting.`;
+    const record = await describeRecord(facts, partition, lock.firstOffset);
+    const parts = msg`${describeGroup(facts.description)} has not acknowledged ${record}.
+      ${describeLock(facts, lock)} The partition delivers no new records, because the group is as
+      far ahead of this one as ${formatCode('share.partition.max.record.locks')} allows: make the
+      member accept, release or reject the record, or raise that setting.`;
     // A busy group often fills its window, but not with a record that has failed before.
     return { cause: 'full-window', isProblem: lock.deliveryCount > 1, parts };
   }
@@ -170,6 +169,11 @@ function checkArchivedRecords(facts: ShareFacts): Finding | undefined {
 
 function listLocks({ locks }: ShareFacts, partition: PartitionFacts): readonly ShareLock[] {
   return locks.get(toPartitionName(partition)) ?? [];
+}
+
+function describeLock(facts: Facts, lock: ShareLock): Phrase {
+  return msg`It has been held by ${formatHolder(facts, lock)} for ${formatDuration(lock.heldMs)}, in
+    delivery attempt ${lock.deliveryCount}.`;
 }
 
 function formatHolder({ description }: Facts, lock: ShareLock): Phrase {

@@ -29,7 +29,9 @@ export function summarizeExplanations(
 }
 
 function hasBacklog(explanation: PlainExplanation): boolean {
-  return listFindings(explanation).some(({ cause }) => cause === 'backlog');
+  return listFindings(explanation).some(
+    ({ cause }) => cause === 'backlog' || cause === 'full-window',
+  );
 }
 
 function listFindings(explanation: PlainExplanation) {

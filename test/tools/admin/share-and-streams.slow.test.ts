@@ -83,7 +83,7 @@ describe('the explanation of a share group', () => {
     await consumer.fetch();
     await expectCause('starts-at-latest', true, 'ottla groups reset g --topic jobs --to earliest');
     await broker.produce('jobs', records(1));
-    await expectCause('backlog', false, 'its lag is up to');
+    await expectCause('backlog', false, 'and has up to');
     const held = await consumer.fetch();
     await expectCause('backlog', false, 'held by the member worker');
     await consumer.acknowledge(held, 'accept');
@@ -103,9 +103,11 @@ describe('the explanation of a share group', () => {
     for (const count of [100, 50]) await broker.produce('jobs', records(count));
     const { consumer, held } = await worker.borrow('g', 'jobs', 100);
     await consumer.acknowledge(held.slice(1), 'accept');
-    await expectCause('full-window', false, 'the member worker has not acknowledged offset 0');
+    await expectCause('full-window', false, 'has not acknowledged the record at offset 0');
+    await expectCause('full-window', false, 'held by the member worker');
+    expect(await broker.explain('g')).toMatchObject([{ others: [] }]);
     await consumer.acknowledge(held.slice(0, 1), 'reject');
-    await expectCause('backlog', false, 'its lag is up to');
+    await expectCause('backlog', false, 'and has up to');
   });
 
   test('names the transaction that holds it back', async () => {

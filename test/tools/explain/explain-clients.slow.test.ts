@@ -52,7 +52,7 @@ test('an uncommitted record is reported with its age and the last fetch, but not
   fixture.advance(90_000);
   const sentence =
     'The group billing has not committed the record at offset 1 in partition 0 of orders ' +
-    '(key k1), and its lag is up to 2 records. By its timestamp, the record has been waiting ' +
+    '(key k1), and has up to 2 unread records. By its timestamp, the record has been waiting ' +
     'for 110 s. The member shop last fetched 90 s ago, at offset 0.';
   expect(await expectCause(fixture, 'backlog', false)).toMatchObject([{ sentence }]);
   expect(await timeoutOf(fixture)).toContain(sentence);
@@ -134,6 +134,32 @@ test.each([
   await disconnect(fixture, member);
   await expectCause(fixture, 'no-members', true, text);
   expect(await timeoutOf(fixture)).toMatch(text);
+});
+
+test('the diagnosis of a member that has left names it once, with its reason', async () => {
+  await using fixture = await startFixture();
+  await fixture.produce(1);
+  const member = await reader(fixture);
+  fixture.advance(3000);
+  await member.leave('it is closing');
+  await disconnect(fixture, member);
+  fixture.advance(2000);
+  const sentence =
+    'The group billing has no members, and the last one left without committing the record at ' +
+    'offset 0 in partition 0 of orders (key k0): look in the log of the client shop, which last ' +
+    'fetched 5 s ago and left 2 s ago (it is closing). By its timestamp, the record has been ' +
+    'waiting for 5 s.';
+  expect(await fixture.broker.explain('billing')).toMatchObject([{ sentence, others: [] }]);
+});
+
+test('the backlog of a group without members does not say again that it has none', async () => {
+  await using fixture = await startFixture();
+  await fixture.produce(1);
+  await fixture.client('tool').commit('billing', 'orders', 0);
+  const [explanation] = await expectCause(fixture, 'no-members', false, /has no members/);
+  expect(explanation?.others).toMatchObject([
+    { cause: 'backlog', sentence: expect.not.stringContaining('member') },
+  ]);
 });
 
 test.each([

@@ -212,7 +212,9 @@ test('a member that stays at a record is named with it, until it commits past it
   await member.fetchAt(3);
   await expectCause(fixture, 'backlog', false, record);
   for (let attempt = 0; attempt < 3; attempt++) await member.fetchAt(1);
-  await expectCause(fixture, 'stuck', true, /\(key k1\) repeatedly/);
+  await expectCause(fixture, 'stuck', true, /\(key k1\) repeatedly.* log of the member shop/);
+  // The backlog would name the same record again.
+  expect(await fixture.broker.explain('billing')).toMatchObject([{ others: [] }]);
   await member.commitAt(3);
   await expectCause(fixture, 'all-consumed', false);
 });
