@@ -115,6 +115,19 @@ describeInBrowser('the Groups view', () => {
     await page.waitForURL(/messages\?topic=orders&partition=2&from=offset%3A12/);
   });
 
+  test("says why Kafka's lag differs from the unread records, as long as it does", async () => {
+    await using broker = await brokerWithOrders();
+    using client = new GroupClient(broker, 'billing-1');
+    await client.commit('billing', 'orders', 490);
+    const page = await openPage(broker.consoleUrl, '#/groups?group=billing');
+    await page.getByText(/Unread\s*up to 1,010\s*Kafka's lag\s*10/).waitFor();
+    await page.getByText('lower because it omits partitions without a commit').waitFor();
+    await expectAccessible(page);
+    await screenshots(page, 'group-kafka-lag');
+    await client.commit('billing', 'orders', 490, 500, 500);
+    await page.getByText("Kafka's lag").first().waitFor({ state: 'detached' });
+  });
+
   test('shows members, and for whom a rebalance waits, with hostile text in every name', async () => {
     await using broker = await brokerWithOrders();
     using slow = new GroupClient(broker, HOSTILE);

@@ -85,6 +85,7 @@ async function steps(address: string, explanation: RegExp): Promise<void> {
   await prints('consume automatic', /^007\n-1\.0\n$/);
   await prints('topics describe automatic', /^Messages: 3$/m);
   await prints('groups describe audit', /^audit +classic +Empty +- +0 +3 +1$/m);
+  await prints('groups describe audit', /^Kafka's lag is higher because/m);
   await prints('configs set topic 1.0 cleanup.policy=compact', /^Changed/);
   await prints('topics empty 1.0', /^Emptied topic 1\.0\./);
   await prints(

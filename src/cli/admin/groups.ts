@@ -25,7 +25,7 @@ import {
   toClientAddress,
 } from '../../tools/admin/groups';
 import { inspect } from '../../tools/admin/inspect';
-import { type Count, sumCounts, sumLags } from '../../tools/admin/lag';
+import { type Count, explainLagDifference, sumCounts, sumLags } from '../../tools/admin/lag';
 import { type OffsetMove, planGroupReset } from '../../tools/admin/offsets';
 import {
   compareTopicPartitions,
@@ -92,6 +92,7 @@ const describe: AdminCommand<{ group: string }> = {
     await print(
       { ...description, lag, unread, partitions },
       formatTable([summary], ['group', 'type', 'state', 'assignor', 'members', 'lag', 'unread']),
+      explainLagDifference(lag, unread) ?? '',
       formatPartitions(partitions, description.type),
       formatMembers(description),
       formatTopology(description),

@@ -135,3 +135,16 @@ export function sumLags(partitions: readonly { readonly lag: number | null }[]):
   const knownLags = partitions.map(({ lag }) => lag).filter((lag) => lag !== null);
   return knownLags.length === 0 ? null : sum(knownLags);
 }
+
+/** Says why Kafka's lag differs from a group's unread records. Returns null if it does not. */
+export function explainLagDifference(lag: number | null, unread: Count | null): string | null {
+  if (lag === null || lag === unread?.count) return null;
+  if (unread === null) return "Kafka's lag omits the partitions whose unread records are unknown.";
+  if (lag < unread.count) {
+    return "Kafka's lag is lower because it omits partitions without a commit.";
+  }
+  return (
+    "Kafka's lag is higher because it includes transaction markers, " +
+    'and records that are deleted, aborted or in an open transaction.'
+  );
+}

@@ -35,10 +35,6 @@ import { Topology } from './topology';
 const TABS = ['lag', 'members', 'locks', 'topology', 'rebalances'] as const;
 type TabTitles = Partial<Record<(typeof TABS)[number], ComponentChildren>>;
 
-const KAFKA_LAG_HINT =
-  "Kafka's tools show this number. It counts markers and deleted records, and leaves out " +
-  'partitions without a commit.';
-
 const openForm = (action: 'reset' | 'delete') => setParams({ action }, { replace: true });
 const closeForm = () => setParams({ action: undefined }, { replace: true });
 
@@ -100,17 +96,12 @@ function GroupContent({ group, onDeleted }: GroupContentProps) {
 }
 
 function GroupFacts({ group }: { group: Group }) {
-  const { summary, oldestMs: oldestUnreadMs, nowMs } = group;
-  const isKafkaLagDifferent = summary.lag !== null && summary.lag !== summary.unread?.count;
+  const { summary, lagDifference, oldestMs: oldestUnreadMs, nowMs } = group;
   const facts = {
     State: group.state,
     Kind: formatGroupKind(group),
     Unread: <UnreadCount summary={summary} />,
-    "Kafka's lag": isKafkaLagDifferent && (
-      <span title={KAFKA_LAG_HINT}>
-        <Num value={summary.lag} />
-      </span>
-    ),
+    "Kafka's lag": lagDifference !== null && <Num value={summary.lag} />,
     'Oldest unread': oldestUnreadMs !== null && formatDuration(Math.max(0, nowMs - oldestUnreadMs)),
     Assignor: group.assignor !== '' && <Name text={group.assignor} />,
     Epoch: group.epoch,
@@ -125,7 +116,12 @@ function GroupFacts({ group }: { group: Group }) {
       </span>
     ),
   };
-  return <Facts facts={facts} />;
+  return (
+    <div class="section">
+      <Facts facts={facts} />
+      {lagDifference !== null && <small>{lagDifference}</small>}
+    </div>
+  );
 }
 
 function GroupTabs({ group }: { group: Group }) {

@@ -20,7 +20,7 @@ import {
   type Tasks,
 } from '../../admin/groups';
 import { inspect, inspectAll } from '../../admin/inspect';
-import type { Count } from '../../admin/lag';
+import { type Count, explainLagDifference } from '../../admin/lag';
 import { countLockedOffsets, MAX_LOCKS, type ShareLock } from '../../observer/reports/inspection';
 import { readString } from '../arguments';
 import type { ConsoleContext } from '../context';
@@ -79,6 +79,8 @@ async function fetchDetail(context: ConsoleContext, description: GroupDescriptio
     coordinator,
     nowMs,
     summary,
+    /** A sentence that says why Kafka's lag differs from the unread records, or null. */
+    lagDifference: explainLagDifference(summary.lag, summary.unread),
     /** The unread records of the last 15 minutes, up to now. */
     history: buildHistory(context, description.group, summary.unread),
     /** The time of the oldest unread record. Null unless it is known for every partition. */
