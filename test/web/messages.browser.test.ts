@@ -78,6 +78,27 @@ describeInBrowser('the Messages view', () => {
       .waitFor();
   });
 
+  test('says once whether a group has committed a record', async () => {
+    await using broker = await startBroker({ console: true, topics: ['orders'] });
+    await broker.produce('orders', [{ value: 'first' }, { value: 'second' }]);
+    await commitFor(broker, 'billing', 'orders', 1);
+    const page = await openPage(broker.consoleUrl);
+    for (const [value, label] of [
+      ['first', 'Committed by'],
+      ['second', 'Not committed by'],
+    ] as const) {
+      await page.getByRole('grid').getByText(value).click();
+      await pane(page)
+        .getByText(new RegExp(`${label}\\s*billing`))
+        .waitFor();
+      expect(
+        await pane(page)
+          .getByText(/committed by/i)
+          .allInnerTexts(),
+      ).toEqual([label]);
+    }
+  });
+
   test('shows every kind of record, with the keyboard and in the URL', async () => {
     await using broker = await startBroker({ console: true, topics: ['orders', 'payments'] });
     const timestamp = Date.now();

@@ -26,10 +26,11 @@ export function useCommitFacts({
   // A committed offset is that of the next record to read.
   const groupsAhead = groups.filter(({ committed }) => committed > offset);
   const groupsBehind = groups.filter(({ committed }) => committed <= offset);
+  // Beside a list of the groups that have not committed, "no group" would only repeat it.
+  const noCommitsLabel = groupsBehind.length === 0 && <NoCommitsLabel read={read} />;
 
   return {
-    'Committed by':
-      groupsAhead.length > 0 ? <GroupLinks groups={groupsAhead} /> : <NoCommitsLabel read={read} />,
+    'Committed by': groupsAhead.length > 0 ? <GroupLinks groups={groupsAhead} /> : noCommitsLabel,
     'Not committed by': groupsBehind.length > 0 && <GroupLinks groups={groupsBehind} />,
     'Not checked': uncheckedCount > 0 && pluralize(uncheckedCount, 'group'),
   };
