@@ -1,55 +1,73 @@
-/** Updates docs/console.png for the guide to the console: a real broker with a few records. */
+/**
+ * Updates docs/console.png, the picture in the README and on the site. A real KafkaJS consumer
+ * fails on one order, and the console names that record.
+ */
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
+import { Kafka, logLevel } from 'kafkajs';
 import { chromium } from 'playwright-core';
 import { findChromium } from '../compat-tests/support/chromium';
-import { startBroker } from '../src';
+import { type RunningBroker, startBroker } from '../src';
 
-const TOPICS = ['orders:3', 'payments:3', 'shipments:3'];
 const CUSTOMERS = ['amara', 'jonas', 'mei', 'priya', 'tomas'];
-const ITEMS = ['green tea', 'teapot', 'oolong', 'two cups'];
-const START_MS = Date.now() - 40_000;
+const ORDER_COUNT = 9;
+const INVALID_ORDER = 5;
+/** GitHub shows the picture about 830 pixels wide, so a larger window would be hard to read. */
+const VIEWPORT = { width: 1000, height: 528 };
 
-function recordsOfOrder(number: number) {
-  const order = `A-${1040 + number}`;
+function createOrder(number: number) {
   const customer = CUSTOMERS[number % CUSTOMERS.length];
-  const cents = 1290 + ((number * 770) % 4000);
-  const items = [{ name: ITEMS[number % ITEMS.length], count: 1 + (number % 3) }];
-  const values = {
-    orders: { order, customer, items, cents, isGift: number % 2 === 0, coupon: null },
-    payments: { order, cents, currency: 'EUR', status: 'captured' },
-    shipments: number % 4 === 1 ? null : { order, carrier: 'post', grams: 250 * (1 + number) },
+  // A decimal comma makes one order invalid JSON.
+  const total = number === INVALID_ORDER ? '12,90' : `${12 + ((number * 17) % 40)}.95`;
+  return {
+    key: `A-${1040 + number}`,
+    value: `{"total":${total},"customer":"${customer}"}`,
+    timestamp: Date.now() - (ORDER_COUNT - number) * 4217,
   };
-  return Object.entries(values).map(([topic, value], step) => ({
-    topic,
-    key: order,
-    value: value && JSON.stringify(value),
-    headers: { 'content-type': 'application/json' },
-    timestamp: START_MS + number * 4217 + step * 613,
-  }));
+}
+
+async function startBilling({ brokers }: RunningBroker): Promise<AsyncDisposable> {
+  const kafka = new Kafka({ brokers, clientId: 'billing-1', logLevel: logLevel.NOTHING });
+  const consumer = kafka.consumer({ groupId: 'billing' });
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true });
+  await consumer.run({
+    async eachMessage({ message }) {
+      try {
+        JSON.parse(String(message.value));
+      } catch (cause) {
+        // KafkaJS retries after an Error, but stops for good after a SyntaxError.
+        throw new Error('The order is invalid.', { cause });
+      }
+    },
+  });
+  return { [Symbol.asyncDispose]: () => consumer.disconnect() };
 }
 
 async function main(): Promise<void> {
   const executablePath = findChromium();
   if (executablePath === undefined) throw new Error('Install Chromium, or set CHROMIUM.');
-  await using broker = await startBroker({ console: true, topics: TOPICS });
-  for (let number = 0; number < 8; number++) {
-    for (const { topic, ...message } of recordsOfOrder(number)) {
-      await broker.produce(topic, [message]);
-    }
-  }
+  await using broker = await startBroker({ console: true, topics: ['orders'] });
+  const orders = Array.from({ length: ORDER_COUNT }, (_, number) => createOrder(number));
+  await broker.produce('orders', orders);
   await using browser = await chromium.launch({ executablePath });
-  const viewport = { width: 1280, height: 730 };
-  const page = await browser.newPage({ viewport, timezoneId: 'UTC' });
+  await using _billing = await startBilling(broker);
+
+  const page = await browser.newPage({
+    viewport: VIEWPORT,
+    deviceScaleFactor: 2,
+    timezoneId: 'UTC',
+  });
   await page.goto(String(broker.consoleUrl));
-  await page
-    .getByRole('row')
-    .filter({ hasText: 'A-1046' })
-    .last()
-    .getByText('A-1046')
-    .first()
-    .click();
-  await page.getByText('"coupon"', { exact: true }).waitFor();
-  await page.screenshot({ path: join(__dirname, '../docs/console.png') });
+  await page.getByRole('grid').getByText(createOrder(INVALID_ORDER).key).click();
+  await page.getByText('Not committed by').waitFor();
+  await page.getByText(`has fetched the record at offset ${INVALID_ORDER}`).waitFor();
+  // The pointer would highlight the row below it.
+  await page.mouse.move(0, 0);
+  // With a palette, the file is less than half as large.
+  const output = join(__dirname, '../docs/console.png');
+  execFileSync('pngquant', ['--force', '--output', output, '-'], {
+    input: await page.screenshot(),
+  });
 }
 
 void main();
