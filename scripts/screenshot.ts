@@ -2,7 +2,6 @@
  * Updates docs/console.png, the picture in the README and on the site. A real KafkaJS consumer
  * fails on one order, and the console names that record.
  */
-import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { chromium } from 'playwright-core';
@@ -63,11 +62,7 @@ async function main(): Promise<void> {
   await page.getByText(`has fetched the record at offset ${INVALID_ORDER}`).waitFor();
   // The pointer would highlight the row below it.
   await page.mouse.move(0, 0);
-  // With a palette, the file is less than half as large.
-  const output = join(__dirname, '../docs/console.png');
-  execFileSync('pngquant', ['--force', '--output', output, '-'], {
-    input: await page.screenshot(),
-  });
+  await page.screenshot({ path: join(__dirname, '../docs/console.png') });
 }
 
 void main();
