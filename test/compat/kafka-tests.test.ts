@@ -55,7 +55,7 @@ describe('the table of expected results', () => {
     const text = readFileSync(join(ROOT, page), 'utf8').replace(/(\d),(\d)/g, '$1$2');
     const timing = count('timing') === 0 ? '' : `${count('timing')} depend on timing, `;
     expect(text).toContain(
-      `Of ${rows.length}, ${count('pass')} pass, ${count('fail')} fail, ${timing}` +
+      `Of ${rows.length} tests, ${count('pass')} pass, ${count('fail')} fail, ${timing}` +
         `and ${count('cannot run')} cannot run`,
     );
   });
