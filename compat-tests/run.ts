@@ -1,6 +1,6 @@
 /**
  * Runs tests with real clients: `npm run compat [-- kcat java …]`. If the tools of a suite are
- * missing, it fails if it was named, and is skipped otherwise. Prints
+ * missing, it fails if it was named or runs on GitHub, and is skipped otherwise. Prints
  * `N passed, N failed, N skipped` at the end.
  */
 
@@ -8,6 +8,7 @@ import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { commandLine, numberOf, oneOf } from './support/command-line';
+import { REQUIRES_ALL_TOOLS } from './support/missing-tools';
 import { commonOptions } from './support/ottla';
 import { type Command, runSuites } from './support/runner';
 import type { AnySuite } from './support/suite';
@@ -162,6 +163,7 @@ function parse(args: readonly string[]): Command | 'list' | undefined {
   return {
     suites: chosen.flatMap(({ name }) => suitesNamed(name)),
     areNamed,
+    requiresAllTools: REQUIRES_ALL_TOOLS,
     onlyPrepares: values.prepare,
     options: {
       checkout: values.checkout,

@@ -25,8 +25,11 @@ const ifSampled = all && !full ? ['--sample', sample] : [];
 const ifAll = all ? ['--all'] : [];
 /** How many suites of each load run at the same time. The figures suit two cores. */
 const CONCURRENCY = { waits: all ? 3 : 2, computes: all ? 2 : 1, timed: 2 };
-/** The nightly job must fail if it skips these suites, for example after a failed download. */
-const REQUIRED_SUITES = full ? ['apache-kafka'] : [];
+/**
+ * `memory` needs version 1 of cgroups, which GitHub's runners lack. The nightly workflow runs
+ * `image` through system.yml.
+ */
+const SUITES_WITHOUT_JOB = ['memory', 'image'];
 /** With this many, the longest suite fills a job by itself. */
 const JOB_COUNT = 8;
 /** A job may take twice as long as its steps are expected to, and this long for its downloads. */
@@ -40,16 +43,12 @@ const INSTALL = {
   counts: 'never',
   command: ['bash', '.ci/install', ...ifAll],
 };
-// `fullSeconds` is a generous estimate of the wall time with `--full`, as in the schedule.
-const STATIC_CHECKS = [
-  { ...STEPS.lint, fullSeconds: 80 },
-  { ...STEPS.layers, fullSeconds: 80 },
-];
+const STATIC_CHECKS = [STEPS.lint, STEPS.layers];
 /** `npm test` beside the broker of `npm start`, and never as root. */
-const README = { ...script('tests', 'printed', 'test:readme'), env: JEST_ENV, fullSeconds: 200 };
+const README = { ...script('tests', 'printed', 'test:readme'), env: JEST_ENV };
 const SLOW_TESTS = [
-  { ...STEPS.slow, env: JEST_ENV, fullSeconds: 1200 },
-  { ...STEPS.browser, env: JEST_ENV, fullSeconds: 200 },
+  { ...STEPS.slow, env: JEST_ENV },
+  { ...STEPS.browser, env: JEST_ENV },
 ];
 const PREPARE = script(
   'downloads and builds for suites',
@@ -63,8 +62,8 @@ const SIMULATION = script('simulation', 'printed', 'simulate', '--ci', ...ifAll,
  * fuzzer cannot, because it also starts real brokers.
  */
 const BACKGROUND = [
-  { ...SIMULATION, niceness: 19, fullSeconds: 1500 },
-  ...(all ? [{ ...script('fuzzer', 'once', 'fuzz', ...ifSampled), fullSeconds: 1500 }] : []),
+  { ...SIMULATION, niceness: 19 },
+  ...(all ? [script('fuzzer', 'once', 'fuzz', ...ifSampled)] : []),
 ];
 /** Only a complete run counts the requests a second time, with the console enabled. */
 const COUNTED_PARTS = full ? [] : ['--only', 'requests', '--only', 'starts'];
@@ -89,9 +88,8 @@ function suitesWith(load) {
     .filter(({ scope }) => scope === 'ci' || (all && scope === 'all'))
     .sort((first, second) => second.seconds - first.seconds)
     .map(({ name, fullSeconds }) => {
-      const counts = REQUIRED_SUITES.includes(name) ? 'printed' : 'skippable';
-      const step = script(name, counts, 'compat', all ? '--all' : '--short', name, ...ifSampled);
-      return { ...step, fullSeconds };
+      const args = [all ? '--all' : '--short', name, ...ifSampled];
+      return { ...script(name, 'skippable', 'compat', ...args), fullSeconds };
     });
 }
 
@@ -118,7 +116,9 @@ async function runAllSteps(run) {
 function planJobs() {
   if (!all || !full) throw new Error('Jobs exist only with --all --full.');
   const loads = new Set(SCHEDULE.map(({ load }) => load));
-  const suites = [...loads].flatMap(suitesWith);
+  const suites = [...loads]
+    .flatMap(suitesWith)
+    .filter(({ name }) => !SUITES_WITHOUT_JOB.includes(name));
   const steps = [...STATIC_CHECKS, README, ...SLOW_TESTS, ...BACKGROUND, INSTRUCTIONS, ...suites];
   const jobs = Array.from({ length: JOB_COUNT }, () => ({ steps: [], seconds: 0 }));
   for (const step of steps.sort((first, second) => second.fullSeconds - first.fullSeconds)) {

@@ -23,6 +23,21 @@ const WITH_CPU_TIME = '"$@" 3>&-; code=$?; times >&3; exit $code';
 const MAX_LINES_OF_A_FAILURE = 12;
 const MAX_LINES_OF_A_STEP = 60;
 
+/**
+ * Generous estimates of the scripts' wall times without a sample, as compat-tests/schedule.js has
+ * for the suites. The timeouts of GitHub's jobs follow from them.
+ */
+const FULL_SECONDS = {
+  lint: 80,
+  layers: 80,
+  test: 200,
+  'test:readme': 200,
+  'test:slow': 1200,
+  'test:browser': 200,
+  simulate: 1500,
+  fuzz: 1500,
+};
+
 const print = (line) => process.stdout.write(`${line}\n`);
 
 /** A step that runs a script of package.json. */
@@ -30,6 +45,7 @@ const script = (name, counts, scriptName, ...args) => ({
   name,
   counts,
   command: ['npm', 'run', '--silent', scriptName, '--', ...args],
+  fullSeconds: FULL_SECONDS[scriptName],
 });
 
 const STEPS = {
@@ -166,4 +182,4 @@ function secondsIn(times) {
   return Math.round(all.reduce((sum, [, minutes, seconds]) => sum + 60 * minutes + +seconds, 0));
 }
 
-module.exports = { countsOfStep, failuresIn, print, Run, script, STEPS };
+module.exports = { countsOfStep, failuresIn, FULL_SECONDS, print, Run, script, STEPS };

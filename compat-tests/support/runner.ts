@@ -10,6 +10,8 @@ export interface Command {
   readonly suites: readonly AnySuite[];
   /** The user has named the suites, so each of them must run. */
   readonly areNamed: boolean;
+  /** A suite whose tools are missing fails, even if it was not named. */
+  readonly requiresAllTools: boolean;
   /** Only installs what the suites need. */
   readonly onlyPrepares: boolean;
   readonly options: SuiteOptions;
@@ -105,10 +107,10 @@ class Run {
   }
 
   async suite(suite: AnySuite): Promise<void> {
-    const { options, areNamed, onlyPrepares } = this.command;
+    const { options, areNamed, requiresAllTools, onlyPrepares } = this.command;
     const { counts } = this;
     const reason = await suite.missing(options);
-    if (reason !== undefined && areNamed) {
+    if (reason !== undefined && (areNamed || requiresAllTools)) {
       this.fail(suite.name, `because ${reason}`);
     } else if (onlyPrepares) {
       if (reason !== undefined) this.say(`${suite.name}: not prepared, since ${reason}`);

@@ -70,7 +70,7 @@ test('CI has Jest report slow files, and run all variants only with --full', asy
   expect(await variablesOf('--all', '--full')).toEqual(['1,', '1,', '1,']);
 });
 
-test('each step of the complete run is in exactly one nightly job', async () => {
+test('each step of the complete run but memory and image is in exactly one nightly job', async () => {
   const runFull = async (...args: string[]) =>
     (await runCi('nothing', '--all', '--full', ...args)).stdout;
   const setup = /^== (package|Debian's packages|downloads and builds for suites|tree|leftovers):/;
@@ -78,7 +78,7 @@ test('each step of the complete run is in exactly one nightly job', async () => 
     (output.match(/^== .*: (?!exit \d).*/gm) ?? []).filter((line) => !setup.test(line));
   const jobs: { job: number; minutes: number }[] = JSON.parse(await runFull('--list-jobs'));
   const outputs = await Promise.all(jobs.map(({ job }) => runFull('--job', `${job}`)));
-  const expected = stepsIn(await runFull());
+  const expected = stepsIn(await runFull()).filter((line) => !/^== (memory|image):/.test(line));
   expect(expected).toContainEqual(expect.stringContaining('== release:'));
   expect(outputs.flatMap(stepsIn).sort()).toEqual(expected.sort());
   // GitHub ends every job after six hours.

@@ -40,6 +40,7 @@ describe('npm run compat', () => {
     {
       includesLong = false,
       onlyPrepares = false,
+      requiresAllTools = false,
       sampleSeed = undefined as string | undefined,
     } = {},
   ) {
@@ -56,7 +57,7 @@ describe('npm run compat', () => {
       sampleSeed,
       includesLong,
     };
-    const command = { suites, areNamed, onlyPrepares, options };
+    const command = { suites, areNamed, requiresAllTools, onlyPrepares, options };
     const total = await runSuites(command, (line) => lines.push(line));
     return { ...total, output: lines.join('\n') };
   }
@@ -67,6 +68,13 @@ describe('npm run compat', () => {
     expect(await run([good, unavailable], true)).toEqual({ ...counts(1, 1, 0), output });
     const part = { ...unavailable, name: good.name };
     expect(await run([good, part], true)).toEqual({ ...counts(1, 1, 0), output });
+  });
+
+  test('skips neither a suite nor a part of one if all tools are required', async () => {
+    const part = { ...unavailable, name: good.name };
+    const result = await run([good, part, unavailable], false, '', { requiresAllTools: true });
+    const output = expect.stringContaining('FAILED because a tool is missing');
+    expect(result).toEqual({ ...counts(1, 2, 0), output });
   });
 
   test('fails if no test matches, or none of a named suite', async () => {

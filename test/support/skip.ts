@@ -1,5 +1,6 @@
 /** The only way to skip a test. The reporter prints the reasons at the end of a run. */
 import { existsSync } from 'node:fs';
+import { REQUIRES_ALL_TOOLS } from '../../compat-tests/support/missing-tools';
 
 interface Definitions {
   readonly test: jest.It;
@@ -8,7 +9,7 @@ interface Definitions {
 
 /**
  * Returns `test` and `describe`, also with `each`, which skip if `condition` is true. The reason
- * says what this machine lacks: `skipIf(!hasJava, 'Java is not installed').test(…)`.
+ * says what this machine lacks: `skipIf(!isRoot, 'only root can change the user').test(…)`.
  */
 export function skipIf(condition: boolean, reason: string): Definitions {
   if (!condition) return { test, describe };
@@ -17,6 +18,10 @@ export function skipIf(condition: boolean, reason: string): Definitions {
     describe: addReason(describe.skip, reason) as jest.Describe,
   };
 }
+
+/** For a program that can be installed. On GitHub, the test runs without it, and so fails. */
+export const skipWithoutTool = (name: string, isInstalled: boolean): Definitions =>
+  skipIf(!isInstalled && !REQUIRES_ALL_TOOLS, `${name} is not installed`);
 
 export const skipOnWindows = (reason: string): Definitions =>
   skipIf(process.platform === 'win32', reason);

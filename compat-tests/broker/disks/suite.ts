@@ -2,10 +2,15 @@
 import { deepStrictEqual, match, ok, rejects } from 'node:assert';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { errorMessage } from '../../../src/base/system-error';
 import { type OttlaProcess, startOttla, temporaryDir } from '../../support/ottla';
-import { run, runOrThrow } from '../../support/process';
+import { runOrThrow } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
 import { TopicClient } from '../../support/topic-client';
+
+/** GitHub's jobs do not run as root, but may use sudo. Elsewhere, a test must not do that. */
+const runAsRoot = (program: string, ...args: string[]) =>
+  process.env.GITHUB_ACTIONS ? runOrThrow('sudo', [program, ...args]) : runOrThrow(program, args);
 
 export const suite: OwnBrokersSuite = {
   name: 'disks',
@@ -13,9 +18,14 @@ export const suite: OwnBrokersSuite = {
   missing: async () => {
     const dir = temporaryDir();
     const mount = 'mount -t tmpfs tmpfs "$0" && umount "$0"';
-    const canMount = process.platform === 'linux' && (await run('sh', ['-c', mount, dir.path]));
-    dir.end();
-    return canMount && canMount.exitCode === 0 ? undefined : 'it needs the right to mount a tmpfs';
+    try {
+      await runAsRoot('sh', '-c', mount, dir.path);
+      return undefined;
+    } catch (error) {
+      return `it needs the right to mount a tmpfs: ${errorMessage(error)}`;
+    } finally {
+      dir.end();
+    }
   },
   cases: [
     { name: 'a broker exits when its only disk is full, and loses nothing', run: on(fullDisk) },
@@ -43,12 +53,12 @@ function on(body: (place: Disks) => Promise<void>): () => Promise<void> {
       return node;
     };
     mkdirSync(small);
-    await runOrThrow('mount', ['-t', 'tmpfs', '-o', 'size=512k', 'tmpfs', small]);
+    await runAsRoot('mount', '-t', 'tmpfs', '-o', 'size=512k', 'tmpfs', small);
     try {
       await body({ plain: join(dir.path, 'plain'), small, start });
     } finally {
       for (const node of nodes) await node.stop('SIGKILL');
-      await runOrThrow('umount', [small]);
+      await runAsRoot('umount', small);
       dir.end();
     }
   };
@@ -68,7 +78,7 @@ async function fullDisk({ small, start }: Disks): Promise<void> {
   await node.server.ended;
   deepStrictEqual(node.server.exitCode, 1);
   match(node.server.stderr, /^ottla: This node cannot work without .*ENOSPC/m);
-  await runOrThrow('mount', ['-o', 'remount,size=4m', small]);
+  await runAsRoot('mount', '-o', 'remount,size=4m', small);
   const again = topicOf(await start(small), 1);
   ok(acknowledged > 0);
   deepStrictEqual(await again.countPartitionsWith(`<${acknowledged - 1}>`), 1);
@@ -89,12 +99,12 @@ async function unmountedDisk(place: Disks): Promise<void> {
   const { plain, small, start } = place;
   await fillBoth(place);
   // A tmpfs loses its files when it is unmounted. So an empty one hides it instead.
-  await runOrThrow('mount', ['-t', 'tmpfs', 'tmpfs', small]);
+  await runAsRoot('mount', '-t', 'tmpfs', 'tmpfs', small);
   try {
     await rejects(start(plain, small), /ended with 2.*A log directory is missing: t-1/s);
     deepStrictEqual(readdirSync(small), []);
   } finally {
-    await runOrThrow('umount', ['--lazy', small]);
+    await runAsRoot('umount', '--lazy', small);
   }
   deepStrictEqual(await topicOf(await start(plain, small), 2).countPartitionsWith('kept'), 2);
 }
@@ -102,12 +112,12 @@ async function unmountedDisk(place: Disks): Promise<void> {
 async function readOnlyDisk(place: Disks): Promise<void> {
   const { plain, small, start } = place;
   await fillBoth(place);
-  await runOrThrow('mount', ['-o', 'remount,ro', small]);
+  await runAsRoot('mount', '-o', 'remount,ro', small);
   const node = await start(plain, small);
   match(node.server.stderr, /EROFS.*log directory is offline/);
   await topicOf(node, 1).writeToAll('more');
   await rejects(topicOf(node, 2).writeToAll('refused'));
   await node.stop();
-  await runOrThrow('mount', ['-o', 'remount,rw', small]);
+  await runAsRoot('mount', '-o', 'remount,rw', small);
   deepStrictEqual(await topicOf(await start(plain, small), 2).countPartitionsWith('kept'), 2);
 }

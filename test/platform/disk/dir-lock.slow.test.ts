@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { runOrThrow } from '../../../compat-tests/support/process';
 import { lockFile } from '../../../src/platform/disk/dir-lock';
 import { ROOT } from '../../support/root';
-import { skipIf } from '../../support/skip';
+import { skipWithoutTool } from '../../support/skip';
 
 const JAVA_LOCKER = `
   import java.io.RandomAccessFile;
@@ -69,7 +69,7 @@ test('a lock of another process is released when that process is killed', async 
 
 const hasJava = spawnSync('java', ['-version']).status === 0;
 
-const testWithJava = skipIf(!hasJava, 'Java is not installed').test;
+const testWithJava = skipWithoutTool('Java', hasJava).test;
 
 testWithJava('our lock and that of a Java process exclude each other', async () => {
   const source = join(dir, 'Locker.java');
