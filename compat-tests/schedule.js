@@ -20,7 +20,8 @@
  * The first two figures are the wall time and the CPU time in seconds, from the table at the end of
  * `.ci/run --all` on two slow cores. Other suites ran at the same time, so most take much less time
  * alone. The third is a generous estimate of the wall time without a sample. The jobs of the
- * nightly run and their timeouts follow from it.
+ * nightly run and their timeouts follow from it. test/release/workflows.test.ts compares the other
+ * timeouts with these figures.
  */
 const ROWS = [
   ['image', 'all', 'waits', 806, 75, 840],

@@ -154,7 +154,7 @@ module.exports = {
   'site/': 'site',
   'release.json': 'test/release',
   '.ci/': 'test/compat',
-  '.github/': 'install',
+  '.github/': 'test/release install',
   'action.yml': 'install',
   'package.json': 'package slow embed install',
   'package-lock.json': 'package slow embed install damaged-batches',

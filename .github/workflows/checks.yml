@@ -1,5 +1,5 @@
-# The steps of `.ci/run`, the fuzzer, the image and kafkajs's own tests as separate jobs, with lint
-# and types first. release.yml calls this workflow before it publishes.
+# The steps of `.ci/run`, kafkajs's own tests and the short tests of the image, for each pull request
+# and each push to main. release.yml calls this workflow before it publishes.
 name: checks
 
 on:
@@ -11,10 +11,18 @@ on:
 permissions:
   contents: read
 
+# A newer commit cancels the run. The group must differ from that of a caller, or both deadlock.
+concurrency:
+  group: checks-${{ github.ref }}
+  cancel-in-progress: true
+
 jobs:
-  lint:
+  # The commit of `npm run release` is pushed with its tag, whose workflow calls this one. So its
+  # run on the branch skips this job, and with it all others.
+  fast:
+    if: github.ref_type == 'tag' || !contains(github.event.head_commit.message, '[tested by its tag]')
     runs-on: ubuntu-24.04
-    timeout-minutes: 10
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
@@ -26,15 +34,15 @@ jobs:
       - run: npm run lint
       - run: npm run layers
       - run: npm run build
+      - run: npm run test:readme
 
-  tests:
-    needs: lint
-    strategy:
-      fail-fast: false
-      matrix:
-        script: ["test:readme", "test:slow", "test:browser", simulate -- --ci, fuzz]
+  slow:
+    needs: fast
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 60
+    env:
+      # The same sample of the variants as in `.ci/run`.
+      TEST_SAMPLE: 1
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
@@ -43,16 +51,38 @@ jobs:
         with:
           node-version: 24
       - run: npm ci
-      - run: npm run ${{ matrix.script }}
+      - run: npm run test:slow
+      - run: npm run test:browser
 
-  clients:
-    needs: lint
+  simulation:
+    needs: fast
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm run simulate -- --ci
+
+  # The runner's image has the other tools: a JDK, Maven, Python, a C++ compiler and Docker.
+  suites:
+    name: suites (${{ matrix.suites }})
+    needs: fast
     strategy:
       fail-fast: false
       matrix:
-        suites: [--load waits, --load computes, --load timed, image --short, kafkajs]
+        include:
+          - { suites: kafkajs, minutes: 40 }
+          - { suites: image --short, minutes: 40 }
+          - { suites: --load waits, minutes: 45 }
+          - { suites: --load computes, minutes: 100 }
+          - { suites: --load timed, minutes: 55 }
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: ${{ matrix.minutes }}
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:

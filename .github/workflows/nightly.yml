@@ -1,6 +1,7 @@
 # Runs what takes too long for every change: `.ci/run --all --full`, in the jobs that scripts/ci.js
 # derives from the expected times of its steps.
-# It also tests the dependencies that a user would get today.
+# It also tests each system and the dependencies that a user would get today. To run it on request,
+# choose "Run workflow" on the Actions tab.
 name: nightly
 
 on:
@@ -10,6 +11,10 @@ on:
 
 permissions:
   contents: read
+
+concurrency:
+  group: nightly-${{ github.ref }}
+  cancel-in-progress: true
 
 jobs:
   plan:
@@ -52,6 +57,28 @@ jobs:
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
       - run: sudo bash .ci/install --all
       - run: bash .ci/run --all --full --job ${{ matrix.job }}
+
+  systems:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-15-intel, macos-15, windows-2025]
+    uses: ./.github/workflows/system.yml
+    with:
+      runner: ${{ matrix.runner }}
+
+  # It reads the lock file, whose versions are in the wheel, the jar, the archives and the image.
+  audit:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
+        with:
+          node-version: 24
+      - run: npm audit --omit=dev
 
   newest-dependencies:
     runs-on: ubuntu-24.04

@@ -1,27 +1,42 @@
 # Publishes the documentation on GitHub Pages. No other workflow depends on this one.
-# site/README.md says how to turn Pages on.
+# Until the owner has turned Pages on, it only builds the site.
 name: pages
 
 on:
   push:
-    # A filter cannot refer to the default branch, so the first job checks the branch.
-    branches: ["**"]
+    branches: [main]
   workflow_dispatch:
 
 permissions:
   contents: read
 
-concurrency: pages-${{ github.ref }}
+# A newer commit replaces a run that waits, but does not interrupt a deployment.
+concurrency: pages
 
 jobs:
   build:
-    if: github.event_name == 'workflow_dispatch' || github.ref_name == github.event.repository.default_branch
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
       contents: read
       pages: read
+    outputs:
+      enabled: ${{ steps.settings.outputs.enabled }}
     steps:
+      - name: Find out whether Pages is turned on
+        id: settings
+        run: |
+          if ! answer=$(gh api "repos/$GITHUB_REPOSITORY/pages" --jq .build_type 2>&1); then
+            [[ $answer == *"HTTP 404"* ]] || { echo "$answer"; exit 1; }
+          fi
+          if [ "$answer" = workflow ]; then
+            echo enabled=true >> "$GITHUB_OUTPUT"
+          else
+            echo "::notice::To publish the site, choose GitHub Actions as the source" \
+              "under Settings > Pages, and run this workflow again."
+          fi
+        env:
+          GH_TOKEN: ${{ github.token }}
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
@@ -29,6 +44,7 @@ jobs:
         with:
           node-version: 24
       - uses: actions/configure-pages@983d7736d9b0ae728b81ab479565c72886d7745b # v5.0.0
+        if: steps.settings.outputs.enabled == 'true'
         id: pages
       - run: npm run site
         env:
@@ -39,6 +55,7 @@ jobs:
 
   deploy:
     needs: build
+    if: needs.build.outputs.enabled == 'true'
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:

@@ -8,7 +8,8 @@ on:
 
 permissions: {}
 
-concurrency: release
+# Each tag has its own group, because GitHub cancels all but one of the runs that wait in a group.
+concurrency: release-${{ github.ref }}
 
 defaults:
   run:
@@ -64,25 +65,67 @@ jobs:
       contents: read
     uses: ./.github/workflows/checks.yml
 
-  # It also builds the archives, and keeps those that it has tested as artifacts.
-  package-tests:
+  fuzzer:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm run fuzz
+
+  # The next three also build the archives, and keep those that pass their test as artifacts.
+  linux-x64:
     needs: build
     permissions:
       contents: read
-    uses: ./.github/workflows/systems.yml
+    uses: ./.github/workflows/system.yml
+    with:
+      runner: ubuntu-24.04
 
-  image-tests:
+  linux-arm64:
     needs: build
     permissions:
       contents: read
-    uses: ./.github/workflows/image.yml
+    uses: ./.github/workflows/system.yml
+    with:
+      runner: ubuntu-24.04-arm
 
+  other-systems:
+    needs: build
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [macos-15-intel, macos-15, windows-2025]
+    permissions:
+      contents: read
+    uses: ./.github/workflows/system.yml
+    with:
+      runner: ${{ matrix.runner }}
+
+  # It waits for all systems, but only Linux x64 must pass. The others may fail, time out or get no
+  # runner. GitHub skips a job after any such job that it needs, even indirectly, unless its
+  # condition has a function such as cancelled(). So all jobs from here on name what must have passed.
   github:
-    needs: [checks, package-tests, image-tests]
+    needs: [checks, fuzzer, linux-x64, linux-arm64, other-systems]
+    if: >-
+      !cancelled() && needs.checks.result == 'success' && needs.fuzzer.result == 'success'
+      && needs.linux-x64.result == 'success'
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
       contents: write
+    env:
+      IMAGE_ARCHITECTURES: ${{ needs.linux-arm64.result == 'success' && '["amd64", "arm64"]' || '["amd64"]' }}
+    outputs:
+      image-architectures: ${{ env.IMAGE_ARCHITECTURES }}
     steps:
       # It keeps its credentials, because the script uses the repository's tags.
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
@@ -104,6 +147,7 @@ jobs:
 
   action-tag:
     needs: github
+    if: ${{ !cancelled() && needs.github.result == 'success' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
@@ -120,12 +164,11 @@ jobs:
   # Each image is built on its own kind of processor, because it contains compiled code.
   image:
     needs: [build, github]
+    if: ${{ !cancelled() && needs.github.result == 'success' }}
     strategy:
       matrix:
-        include:
-          - { arch: amd64, os: ubuntu-24.04 }
-          - { arch: arm64, os: ubuntu-24.04-arm }
-    runs-on: ${{ matrix.os }}
+        arch: ${{ fromJSON(needs.github.outputs.image-architectures) }}
+    runs-on: ${{ matrix.arch == 'arm64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
     timeout-minutes: 20
     permissions:
       contents: read
@@ -151,7 +194,8 @@ jobs:
           TOKEN: ${{ github.token }}
 
   image-tags:
-    needs: image
+    needs: [github, image]
+    if: ${{ !cancelled() && needs.image.result == 'success' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
@@ -168,12 +212,14 @@ jobs:
         env:
           TOKEN: ${{ github.token }}
       - run: node scripts/release/publish.js image-tags
+        env:
+          IMAGE_ARCHITECTURES: ${{ needs.github.outputs.image-architectures }}
 
   # No job needs one of the three below, so a registry that fails stops nothing else.
   # Trusted publishing needs npm 11.5.1 or newer, which Node.js 24 includes.
   npm:
     needs: [build, github]
-    if: needs.build.outputs.npm == 'true'
+    if: ${{ !cancelled() && needs.github.result == 'success' && needs.build.outputs.npm == 'true' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     environment: release
@@ -195,7 +241,7 @@ jobs:
 
   pypi:
     needs: [build, github]
-    if: needs.build.outputs.pypi == 'true'
+    if: ${{ !cancelled() && needs.github.result == 'success' && needs.build.outputs.pypi == 'true' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     environment: release
@@ -221,7 +267,7 @@ jobs:
 
   maven:
     needs: [build, github]
-    if: needs.build.outputs.maven == 'true'
+    if: ${{ !cancelled() && needs.github.result == 'success' && needs.build.outputs.maven == 'true' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     environment: release

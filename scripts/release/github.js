@@ -9,7 +9,7 @@ const {
   getMajorTag,
   listVersionedImages,
 } = require('./installation');
-const { git, latest, root, run } = require('./support');
+const { git, latest, read, root, run, variable } = require('./support');
 
 const { repository, version } = latest;
 const TAG = `v${version}`;
@@ -31,6 +31,33 @@ function isHighestVersion(prefix = 'v') {
   return /refs\/tags\/(v\d+\.\d+\.\d+)$/m.exec(tags)?.[1] === TAG;
 }
 
+/** The workflow builds the image only for the processors on which the tests have passed. */
+const listImageArchitectures = () => JSON.parse(variable('IMAGE_ARCHITECTURES'));
+
+/** The workflow provides the archive of a system only if its job has passed. */
+function listMissingParts() {
+  const files = fs.readdirSync(RELEASE_DIR);
+  const archives = read('packages/node.properties')
+    .match(/^[\w-]+(?=\.package=)/gm)
+    .map((system) => system.replace('win32', 'windows'))
+    .filter((system) => !files.some((name) => name.startsWith(`ottla-${version}-${system}.`)))
+    .map((system) => `the archive for \`${system}\``);
+  return listImageArchitectures().includes('arm64')
+    ? archives
+    : [...archives, 'the image for `arm64`'];
+}
+
+function describeMissingParts() {
+  const parts = listMissingParts();
+  if (parts.length === 0) return [];
+  return [
+    '### Missing from this release',
+    'The following did not pass the tests on their systems, so they are not published:',
+    parts.map((part) => `- ${part}`).join('\n'),
+    'The packages for Node.js, Python and Java need no archive, but may fail on those systems too.',
+  ];
+}
+
 /** The notes name no registry, so that their commands work even if a registry fails. */
 function formatNotes() {
   const sections = Object.entries(SECTIONS).flatMap(([heading, name]) => [
@@ -38,7 +65,9 @@ function formatNotes() {
     describeInstallation(name, { ...latest, registries: {} }),
   ]);
   const changelog = `https://github.com/${repository}/blob/${TAG}/CHANGELOG.md`;
-  return [`See [the changelog](${changelog}).`, ...sections].join('\n\n');
+  return [`See [the changelog](${changelog}).`, ...describeMissingParts(), ...sections].join(
+    '\n\n',
+  );
 }
 
 /** Returns `published`, `draft` or `missing`. */
@@ -74,7 +103,7 @@ function tagImage() {
   const tags = listVersionedImages(latest);
   if (isHighestVersion()) tags.push(`${image}:latest`);
   const options = tags.flatMap((tag) => ['--tag', tag]);
-  const sources = ['amd64', 'arm64'].map((arch) => `${image}:${version}-${arch}`);
+  const sources = listImageArchitectures().map((arch) => `${image}:${version}-${arch}`);
   run('docker', ['buildx', 'imagetools', 'create', ...options, ...sources]);
 }
 

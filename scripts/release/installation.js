@@ -34,6 +34,12 @@ function getDownloadUrl({ repository, version }, file) {
   return `https://github.com/${repository}/releases/download/v${version}/${file}`;
 }
 
+/** The documents are written before the workflow knows which systems pass their tests. */
+function describeMissingSystems({ repository, version }) {
+  const url = `https://github.com/${repository}/releases/tag/v${version}`;
+  return `[The release's notes](${url}) say if one is missing.`;
+}
+
 function describeBuild(target) {
   const command = `npm ci && npm run package -- ${target}`;
   return `ottla has no release yet. Run \`${command}\` in a clone of its repository, and then:`;
@@ -118,7 +124,8 @@ function describeArchive(release) {
     '`darwin-x64`. For Windows, the name ends in `windows-x64.zip`.';
   if (isOnGitHub(release)) {
     const download = `curl -fsSL ${getDownloadUrl(release, `${dir}.tar.gz`)} | tar -xz`;
-    return [formatCode('sh', download, ...addToPath), systems];
+    const missing = describeMissingSystems(release);
+    return [formatCode('sh', download, ...addToPath), `${systems} ${missing}`];
   }
   const unpack = `tar -xzf path/to/clone/release/${dir}.tar.gz`;
   return [describeBuild('archive'), formatCode('sh', unpack, ...addToPath), systems];
@@ -126,7 +133,9 @@ function describeArchive(release) {
 
 function describeImage(release) {
   const image = getImage(release);
-  if (isOnGitHub(release)) return [`The image for amd64 and arm64 is \`${image}\`.`];
+  if (isOnGitHub(release)) {
+    return [`The image for amd64 and arm64 is \`${image}\`. ${describeMissingSystems(release)}`];
+  }
   const tags = [image, ...listVersionedImages(release)].map((tag) => `-t ${tag}`);
   return [
     'ottla has no release yet, so build the image in a clone:',

@@ -104,7 +104,9 @@ void runScript((version = '') => {
   }
   writeJson('scripts/release/latest.json', next);
   writeMetadata(next);
-  git('commit', '--all', '--allow-empty', '--message', `Release ${version}`);
+  // checks.yml looks for the last line, so that the push of the branch and the tag runs it once.
+  const message = `Release ${version}\n\n[tested by its tag]`;
+  git('commit', '--all', '--allow-empty', '--message', message);
   git('tag', '--annotate', '--message', `ottla ${version}`, `v${version}`);
   const targets = ['GitHub', ...REGISTRIES.filter((name) => next.registries[name])];
   console.log(`Created the commit and the tag v${version} for ${repository}.`);

@@ -1,7 +1,6 @@
-/** What a release does to the documents, and the order of the workflow's jobs. */
+/** What a release does to the documents. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parse } from 'yaml';
 import { ROOT } from '../support/root';
 
 const { updateForRelease, withAbsoluteLinks } = require('../../scripts/release/documents');
@@ -110,30 +109,4 @@ test.each([
   ['```\ncalls[0](a)\n```', '```\ncalls[0](a)\n```'],
 ])('a registry shows %j as %j', (before, after) => {
   expect(withAbsoluteLinks(before, 'docs/README.md', FIRST)).toBe(after);
-});
-
-describe('the workflow', () => {
-  const { jobs } = parse(read('.github/workflows/release.yml'));
-  const registries = Object.keys(latest.registries);
-  const listNeededJobs = (name: string): string[] =>
-    [jobs[name].needs ?? []].flat().flatMap((needed) => [needed, ...listNeededJobs(needed)]);
-  const findJobs = (pattern: RegExp): string[] =>
-    Object.keys(jobs).filter((name) => pattern.test(JSON.stringify(jobs[name])));
-
-  test('publishes only after all tests', () => {
-    const publishers = findJobs(/"write"/);
-    expect(publishers).toContain('github');
-    const tests = expect.arrayContaining(['checks', 'package-tests', 'image-tests']);
-    for (const name of [...publishers, ...registries]) expect(listNeededJobs(name)).toEqual(tests);
-  });
-
-  test('needs secrets and accounts only for the registries', () => {
-    expect(findJobs(/secrets|id-token|environment/)).toEqual(registries);
-  });
-
-  test.each(registries)('runs %s only if it is switched on, and nothing waits for it', (name) => {
-    expect(jobs.build.outputs[name]).toContain(`steps.build.outputs.${name} `);
-    expect(jobs[name].if).toBe(`needs.build.outputs.${name} == 'true'`);
-    expect(Object.keys(jobs).flatMap(listNeededJobs)).not.toContain(name);
-  });
 });

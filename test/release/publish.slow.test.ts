@@ -20,14 +20,16 @@ const write = (path: string, text: string) =>
 
 async function runStep(step: string, variables: object = {}): Promise<string> {
   const PATH = [join(cwd, 'bin'), join(__dirname, 'bin'), process.env.PATH].join(delimiter);
-  const env = { PATH, RELEASES_DIR: cwd, ...variables };
+  const env = { PATH, RELEASES_DIR: cwd, IMAGE_ARCHITECTURES: '["amd64", "arm64"]', ...variables };
   const args = ['scripts/release/publish.js', step];
   return (await promisify(execFile)(process.execPath, args, { cwd, env })).stdout;
 }
 
 beforeEach(() => {
   cwd = resolve(fs.mkdtempSync('repository-'));
-  fs.cpSync(join(ROOT, 'scripts'), join(cwd, 'scripts'), { recursive: true });
+  for (const path of ['scripts', 'packages/node.properties']) {
+    fs.cpSync(join(ROOT, path), join(cwd, path), { recursive: true });
+  }
   write('scripts/release/latest.json', '{ "version": "0.9.0", "repository": "Ann/ottla" }');
   for (const dir of ['release', 'bin']) fs.mkdirSync(join(cwd, dir));
   write('release/ottla-0.9.0.tgz', TARBALL);
@@ -75,6 +77,43 @@ describe('npm', () => {
 
 describe('GitHub', () => {
   const download = () => fs.readFileSync(join(cwd, 'v0.9.0/ottla-0.9.0.tgz'), 'utf8');
+
+  describe('with archives', () => {
+    const ARCHIVES = [
+      'linux-x64.tar.gz',
+      'linux-arm64.tar.gz',
+      'darwin-x64.tar.gz',
+      'darwin-arm64.tar.gz',
+      'windows-x64.zip',
+    ].map((ending) => `ottla-0.9.0-${ending}`);
+    const read = (path: string) => fs.readFileSync(join(cwd, path), 'utf8');
+
+    test('the notes and the checksums follow what has passed its tests', async () => {
+      const passed = ARCHIVES.filter((name) => /linux-x64|darwin-arm64/.test(name));
+      for (const name of passed) write(`release/${name}`, name);
+      await runStep('github', { IMAGE_ARCHITECTURES: '["amd64"]' });
+      expect(read('v0.9.0.md').match(/^- .*/gm)).toEqual([
+        '- the archive for `linux-arm64`',
+        '- the archive for `darwin-x64`',
+        '- the archive for `windows-x64`',
+        '- the image for `arm64`',
+      ]);
+      expect(read('v0.9.0/SHA256SUMS').match(/\S+(gz|zip)$/gm)).toEqual(
+        [...passed, 'ottla-0.9.0.tgz'].sort(),
+      );
+    });
+
+    test('the notes of a complete release list nothing as missing', async () => {
+      for (const name of ARCHIVES) write(`release/${name}`, name);
+      await runStep('github');
+      expect(read('v0.9.0.md')).not.toContain('Missing from this release');
+    });
+  });
+
+  test.each([[['amd64']], [['amd64', 'arm64']]])('the image can consist of %j', async (built) => {
+    const output = await runStep('image-tags', { IMAGE_ARCHITECTURES: JSON.stringify(built) });
+    expect(output.match(/(?<=:0\.9\.0-)\w+/g)).toEqual(built);
+  });
 
   test('a rerun replaces the draft of a failed attempt', async () => {
     fs.mkdirSync(join(cwd, 'v0.9.0.draft'));

@@ -108,6 +108,8 @@ export async function startRehearsal({ hasRegistries }: { hasRegistries: boolean
     GITHUB_REF_NAME: TAG,
     GITHUB_REPOSITORY: REPOSITORY,
     GITHUB_OUTPUT: join(dir, 'output'),
+    // As if the tests on arm64 had failed.
+    IMAGE_ARCHITECTURES: '["amd64"]',
     ACTIONS_ID_TOKEN_REQUEST_URL: `${hostedUrl}/identity?job`,
     ACTIONS_ID_TOKEN_REQUEST_TOKEN,
     NPM_URL: npm.url,

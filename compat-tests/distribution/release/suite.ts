@@ -16,7 +16,7 @@ async function publishOnGitHub(): Promise<Rehearsal> {
   const release = await startRehearsal({ hasRegistries: false });
   started.push(release);
   await release.runJob('build');
-  // On GitHub, the job `package-tests` builds the archives.
+  // On GitHub, system.yml builds the archives. Here it is as if all other systems had failed.
   await shell(release.checkout, 'npm run package -- archive');
   for (const job of ['github', 'action-tag']) await release.runJob(job);
   deepEqual(release.listRegistryJobs(), []);
@@ -63,6 +63,13 @@ async function checkAssets({ assetsDir }: Rehearsal): Promise<void> {
   for (const ending of ['.tgz', '.whl', '.jar', '.pom', '.tar.gz']) {
     ok(output.includes(`${ending}: OK`), `The release has no ${ending} file.`);
   }
+}
+
+async function checkNotes({ assetsDir }: Rehearsal): Promise<void> {
+  const notes = fs.readFileSync(`${assetsDir}.md`, 'utf8');
+  match(notes, /^- the archive for `windows-x64`$/m);
+  match(notes, /^- the image for `arm64`$/m);
+  doesNotMatch(notes, new RegExp(`the archive for \`${process.platform}-${process.arch}\``));
 }
 
 function checkFirstPage({ checkout }: Rehearsal, page: string, installation: RegExp): void {
@@ -149,6 +156,7 @@ export const suite: OwnBrokersSuite = {
   cases: [
     ...createCases('GitHub alone', publishOnGitHub, [
       { name: 'the release has each package and its checksum', run: checkAssets },
+      { name: 'the notes name the systems that the release lacks', run: checkNotes },
       ...COMMON_CHECKS,
       { name: 'the first test of the Go guide passes', run: followWithGo },
       { name: 'the action starts a broker from the tag that its guide names', run: useAction },

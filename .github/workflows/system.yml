@@ -1,35 +1,33 @@
-# Installs the packed package and the archive on Linux, macOS and Windows and uses them there.
-# portability.yml runs `npm test` on macOS and Windows. checks.yml has the other checks.
-name: systems
+# Tests the package, the archive, the action and the image on one system. nightly.yml and
+# release.yml call this workflow for each system in packages/node.properties.
+name: system
 
 on:
-  push:
-    branches: [main]
-  pull_request:
   workflow_call:
+    inputs:
+      runner:
+        description: The label of GitHub's runner for the system.
+        type: string
+        required: true
 
 permissions:
   contents: read
 
+defaults:
+  run:
+    shell: bash
+
 jobs:
   package:
-    strategy:
-      fail-fast: false
-      matrix:
-        os: [ubuntu-latest, macos-latest, windows-latest]
-        node: [20, 24]
-    runs-on: ${{ matrix.os }}
-    timeout-minutes: 20
-    defaults:
-      run:
-        shell: bash
+    runs-on: ${{ inputs.runner }}
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 20
       - run: npm ci
       - name: Build and pack
         run: npm pack --pack-destination "$RUNNER_TEMP"
@@ -41,18 +39,19 @@ jobs:
       - name: Memory, disk, compaction, topic deletion, a cluster and exec
         run: npm test
         working-directory: ${{ runner.temp }}/project
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
+        with:
+          node-version: 24
+      - name: The same with Node.js 24
+        run: npm test
+        working-directory: ${{ runner.temp }}/project
+      - name: The repository's own tests, which checks.yml runs on Linux x64
+        if: runner.os != 'Linux' || runner.arch != 'X64'
+        run: npm test
 
-  # One runner for each system in packages/node.properties. release.yml publishes the artifacts.
   archive:
-    strategy:
-      fail-fast: false
-      matrix:
-        os: [ubuntu-24.04, ubuntu-24.04-arm, macos-15-intel, macos-15, windows-2025]
-    runs-on: ${{ matrix.os }}
+    runs-on: ${{ inputs.runner }}
     timeout-minutes: 20
-    defaults:
-      run:
-        shell: bash
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
@@ -79,23 +78,17 @@ jobs:
           fi
       - run: go test -v
         working-directory: examples/go
+      # This step must be the last, because release.yml publishes each archive that it finds.
       - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         with:
-          name: archive-${{ matrix.os }}
+          name: archive-${{ inputs.runner }}
           path: release/ottla-*
           if-no-files-found: error
           overwrite: true
 
   action:
-    strategy:
-      fail-fast: false
-      matrix:
-        os: [ubuntu-latest, macos-latest, windows-latest]
-    runs-on: ${{ matrix.os }}
+    runs-on: ${{ inputs.runner }}
     timeout-minutes: 10
-    defaults:
-      run:
-        shell: bash
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
@@ -109,3 +102,27 @@ jobs:
         run: node dist/ottla.js topics list -b "$SERVERS" | grep orders
         env:
           SERVERS: ${{ steps.ottla.outputs.bootstrap-servers }}
+
+  # Only the runners for Linux have a Docker engine that runs this image.
+  image:
+    if: startsWith(inputs.runner, 'ubuntu')
+    runs-on: ${{ inputs.runner }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
+        with:
+          node-version: 24
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
+        with:
+          go-version: stable
+          cache: false
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
+        with:
+          distribution: temurin
+          java-version: 17
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      - run: npm ci
+      - run: npm run compat -- image
