@@ -34,11 +34,18 @@ export interface Project {
 }
 
 const COMPOSE = cacheDir('docker-compose');
+/** conda-forge has no Compose for Linux on arm64, so the tests use Docker's plugin there. */
+const USES_COMPOSE_PLUGIN = process.platform === 'linux' && process.arch === 'arm64';
 const WAIT_MS = 120_000;
 
 /** The `missing` of cases that call `compose`. */
-export const missingCompose = (): Promise<string | undefined> =>
-  installFromCondaForge('Docker Compose', COMPOSE, ['docker-compose=5']);
+export async function missingCompose(): Promise<string | undefined> {
+  if (USES_COMPOSE_PLUGIN) {
+    const { exitCode } = await run('docker', ['compose', 'version']);
+    return exitCode === 0 ? undefined : "Docker's plugin for Compose is not installed";
+  }
+  return installFromCondaForge('Docker Compose', COMPOSE, ['docker-compose=5']);
+}
 
 export class Docker {
   /** Also the name of the compose project. Two labels mark all that the case has created. */
@@ -125,7 +132,9 @@ export class Docker {
     const env = { IMAGE: this.image, COMPOSE_PROJECT_NAME: this.#id };
     const compose = async (...args: string[]): Promise<string> => {
       const options = { cwd, env, timeoutMs: 2 * WAIT_MS };
-      const finished = await this.onHost(join(COMPOSE, 'bin/docker-compose'), args, options);
+      const finished = USES_COMPOSE_PLUGIN
+        ? await this.onHost('docker', ['compose', ...args], options)
+        : await this.onHost(join(COMPOSE, 'bin/docker-compose'), args, options);
       return requireSuccess(finished, 'docker compose', args).stdout.trim();
     };
     return {
