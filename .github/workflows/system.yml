@@ -45,11 +45,25 @@ jobs:
       - name: The same with Node.js 24
         run: npm test
         working-directory: ${{ runner.temp }}/project
-      - name: The repository's own tests, which checks.yml runs on Linux x64
-        if: runner.os != 'Linux' || runner.arch != 'X64'
-        run: npm test
 
+  # These tests are for contributors, so no archive waits for them. checks.yml has Linux x64.
+  development:
+    if: inputs.runner != 'ubuntu-24.04'
+    runs-on: ${{ inputs.runner }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm test
+
+  # A system on which the broker itself fails gets no archive.
   archive:
+    needs: package
     runs-on: ${{ inputs.runner }}
     timeout-minutes: 20
     steps:

@@ -22,6 +22,7 @@ type Values = Record<string, string>;
 
 interface Job {
   if?: string;
+  needs?: string | string[];
   uses?: string;
   with?: Values;
   strategy?: { matrix: Record<string, string | string[] | Values[]> };
@@ -127,7 +128,10 @@ test.each(['the nightly run', 'a tag'] as const)('%s tests the archive of each s
   const jobs = listJobsOf(event).filter(({ name }) => name === 'archive');
   const systems = read('packages/node.properties').match(/^\S+\.package=/gm);
   expect(new Set(jobs.map((job) => job['runs-on'])).size).toBe(systems?.length);
-  for (const { steps } of jobs) expect(steps?.at(-1)?.uses).toContain('upload-artifact');
+  for (const { needs, steps } of jobs) {
+    expect(needs).toBe('package');
+    expect(steps?.at(-1)?.uses).toContain('upload-artifact');
+  }
 });
 
 test('the nightly run audits the runtime dependencies', () => {
