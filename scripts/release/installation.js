@@ -41,8 +41,11 @@ function describeMissingSystems({ repository, version }) {
 }
 
 function describeBuild(target) {
-  const command = `npm ci && npm run package -- ${target}`;
-  return `ottla has no release yet. Run \`${command}\` in a clone of its repository, and then:`;
+  return [
+    'ottla has no release yet, so build it in a clone:',
+    formatCode('sh', `npm ci && npm run package -- ${target}`),
+    'Then install it from there:',
+  ];
 }
 
 function formatNpmCommands(release) {
@@ -61,7 +64,7 @@ function describeNpm(release) {
   // GitHub's .gitignore for Node.js has *.tgz.
   const add = `git add -f ${getTarballName(release)}`;
   const advice = `Commit that file with \`${add}\`, because \`npm ci\` needs it.`;
-  return isOnGitHub(release) ? [commands, advice] : [describeBuild('npm'), commands, advice];
+  return isOnGitHub(release) ? [commands, advice] : [...describeBuild('npm'), commands, advice];
 }
 
 /** Before the first release, there is no site, and the README begins with a clone. */
@@ -80,7 +83,7 @@ function describePip(release) {
       'The quoted string also works in `requirements.txt`.',
     ];
   }
-  return [describeBuild('wheel'), formatCode('sh', `pip install path/to/clone/release/${file}`)];
+  return [...describeBuild('wheel'), formatCode('sh', `pip install path/to/clone/release/${file}`)];
 }
 
 function describeMaven(release) {
@@ -108,7 +111,9 @@ function describeLocalJar(release) {
   const jar = `ottla-${release.version}.jar`;
   const pom = `ottla-${release.version}.pom`;
   const install = `mvn install:install-file -Dfile=${jar} -DpomFile=${pom}`;
-  if (!isOnGitHub(release)) return [describeBuild('jar'), formatCode('sh', 'cd release', install)];
+  if (!isOnGitHub(release)) {
+    return [...describeBuild('jar'), formatCode('sh', 'cd path/to/clone/release', install)];
+  }
   const downloads = [jar, pom].map((file) => `curl -fsSLO ${getDownloadUrl(release, file)}`);
   return [
     'Install the jar in the local Maven repository of each machine, also in CI:',
@@ -128,7 +133,7 @@ function describeArchive(release) {
     return [formatCode('sh', download, ...addToPath), `${systems} ${missing}`];
   }
   const unpack = `tar -xzf path/to/clone/release/${dir}.tar.gz`;
-  return [describeBuild('archive'), formatCode('sh', unpack, ...addToPath), systems];
+  return [...describeBuild('archive'), formatCode('sh', unpack, ...addToPath), systems];
 }
 
 function describeImage(release) {
