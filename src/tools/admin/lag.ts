@@ -139,7 +139,9 @@ export function sumLags(partitions: readonly { readonly lag: number | null }[]):
 /** Says why Kafka's lag differs from a group's unread records. Returns null if it does not. */
 export function explainLagDifference(lag: number | null, unread: Count | null): string | null {
   if (lag === null || lag === unread?.count) return null;
-  if (unread === null) return "Kafka's lag omits the partitions whose unread records are unknown.";
+  if (unread === null) {
+    return "The unread records of a partition are unknown, so Kafka's lag may be too low.";
+  }
   if (lag < unread.count) {
     return "Kafka's lag is lower because it omits partitions without a commit.";
   }

@@ -105,9 +105,13 @@ export async function runChecks(facts: Facts): Promise<Finding[]> {
   const findings = await findCauses(facts);
   if (!findings.some(suppressesBacklog)) {
     const backlog = await checkBacklogByGroupType(facts);
-    if (backlog !== undefined) findings.push(backlog);
+    // A finding such as `stuck` has already named the waiting record of its partition.
+    const isNamed = findings.some(({ partitionName }) => partitionName === backlog?.partitionName);
+    if (backlog !== undefined && !isNamed) findings.push(backlog);
   }
-  return findings.sort((a, b) => rankFinding(a) - rankFinding(b));
+  return findings
+    .sort((a, b) => rankFinding(a) - rankFinding(b))
+    .map(({ partitionName: _, ...finding }) => finding);
 }
 
 async function findCauses(facts: Facts): Promise<Finding[]> {
@@ -192,13 +196,12 @@ function checkBacklogByGroupType(facts: Facts): Promise<Finding | undefined> {
 }
 
 /**
- * Whether the backlog must not be checked after this finding. It would repeat a finding that
- * already says which records are waiting. An injected fault could delay the Fetch that reads the
- * record's key.
+ * Whether the backlog must not be checked after this finding. The backlog names the oldest
+ * uncommitted record, which `no-members` already does. An injected fault could delay the Fetch that
+ * reads the record's key.
  */
 function suppressesBacklog({ cause, isProblem }: Finding): boolean {
-  if (cause === 'full-window') return true;
-  return isProblem && ['stuck', 'no-members', 'unassigned', 'injected-fault'].includes(cause);
+  return isProblem && (cause === 'no-members' || cause === 'injected-fault');
 }
 
 /** Problems come first. Idle members come last, because they can be intended as standbys. */

@@ -9,12 +9,7 @@ import { getLastSeenAgoMs, isOpen, isRecent } from './connections';
 import type { Facts } from './facts';
 import type { Cause, Finding } from './finding';
 import { explainMissingAccess } from './missing-access';
-import {
-  describeRecord,
-  describeRecordAge,
-  fetchRecordAgesMs,
-  findUncommittedFetch,
-} from './records';
+import { describeRecordAndAge, findUncommittedFetch } from './records';
 import {
   formatAgo,
   formatClient,
@@ -120,15 +115,18 @@ export async function checkLeftWithoutCommit(facts: Facts): Promise<Finding | un
   const externalCommit = findExternalCommit(facts);
   if (externalCommit !== undefined && externalCommit.agoMs <= fetch.idleMs) return undefined;
 
-  const agesMs = await fetchRecordAgesMs(facts, [partition], () => offset);
-  const record = await describeRecord(facts, partition, offset);
-  const departure = facts.departures.find(({ clientId }) => clientId === trace.clientId);
+  const { record, age } = await describeRecordAndAge(facts, partition, offset);
+  const [departure] = facts.departures;
+  const hasLeftLast = departure?.clientId === trace.clientId;
   const lastFetch = msg`last fetched ${formatAgo(fetch.idleMs)}`;
-  const activity = departure ? msg`${lastFetch} and left ${formatDeparture(departure)}` : lastFetch;
+  const activity = hasLeftLast
+    ? msg`${lastFetch} and left ${formatDeparture(departure)}`
+    : lastFetch;
   const parts = joinSentences(
     msg`${describeEmptyGroup(facts)}, and the last one left without committing ${record}: look in
       the log of the client ${formatClient(trace.clientId)}, which ${activity}.`,
-    describeRecordAge(agesMs.get(partition)),
+    age,
+    hasLeftLast ? undefined : describeLastDeparture(facts),
   );
   return { cause: 'no-members', isProblem: true, parts };
 }

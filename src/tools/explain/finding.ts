@@ -53,4 +53,6 @@ export interface Finding {
   readonly isProblem: boolean;
   /** The evidence and the remedy. */
   readonly parts: Phrase;
+  /** The name of the partition whose waiting record it names. `runChecks` removes this field. */
+  readonly partitionName?: string;
 }

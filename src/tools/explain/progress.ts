@@ -2,6 +2,7 @@
 import type { Offset } from '../../base/ids';
 import { pluralize } from '../../base/pluralize';
 import { sum } from '../../base/sum';
+import { toPartitionName } from '../admin/cluster-client';
 import { isOriginOfHost } from '../observer/reports/evidence';
 import { isOpen } from './connections';
 import type { Facts } from './facts';
@@ -9,7 +10,7 @@ import type { Finding } from './finding';
 import { getFirstUnfinishedOffset, getLag, type PartitionFacts } from './partition-facts';
 import {
   describeRecord,
-  describeRecordAge,
+  describeRecordAndAge,
   fetchRecordAgesMs,
   findPartitionWithMessages,
   listUncommittedFetches,
@@ -41,7 +42,7 @@ export async function checkRepeatedRecord(facts: Facts): Promise<Finding | undef
     const parts = msg`${describeGroup(facts.description)} has fetched ${record} repeatedly, and has
       not committed it: check the log of the ${reader} for an error about this record or another in
       its batch, and fix the handler or skip the record.`;
-    return { cause: 'stuck', isProblem: true, parts };
+    return { cause: 'stuck', isProblem: true, parts, partitionName: toPartitionName(partition) };
   }
   return undefined;
 }
@@ -82,7 +83,7 @@ export async function checkBacklog(
   if (oldestPartition === undefined) return undefined;
 
   const verb = description.type === 'share' ? 'acknowledged' : 'committed';
-  const record = await describeRecord(
+  const { record, age } = await describeRecordAndAge(
     facts,
     oldestPartition,
     getFirstUnfinishedOffset(oldestPartition),
@@ -94,10 +95,11 @@ export async function checkBacklog(
     : `up to ${pluralize(totalLag, 'unread record')}`;
   const parts = joinSentences(
     msg`${describeGroup(description)} has not ${verb} ${record}, and has ${unread}.`,
-    describeRecordAge(agesMs.get(oldestPartition)),
+    age,
     describeReader(oldestPartition),
   );
-  return { cause: 'backlog', isProblem: false, parts };
+  const partitionName = toPartitionName(oldestPartition);
+  return { cause: 'backlog', isProblem: false, parts, partitionName };
 }
 
 /** Sorts by `agesMs`, which has entries for only some of `partitions`. The others come last. */

@@ -34,8 +34,9 @@ export const MAX_READ_PARTITIONS = 50;
 /** A longer range is assumed to have a message, and is not read. */
 const MAX_READ_OFFSETS = 1000;
 /** Only one record is needed, and a broker returns the first batch even if it is larger. */
-const MAX_FETCH_BYTES = 1024;
-/** A Fetch can return only markers and aborted records, and then the next one continues. */
+const FIRST_FETCH_BYTES = 1024;
+/** A Fetch can return only markers and aborted records, and then larger ones continue. */
+const LATER_FETCH_BYTES = 1024 * 1024;
 const MAX_FETCHES_PER_RECORD = 10;
 /** A longer key is cut, so that the sentence stays readable. */
 const MAX_KEY_BYTES = 60;
@@ -165,7 +166,21 @@ export async function describeRecord(
   partition: PartitionFacts,
   fromOffset: Offset,
 ): Promise<Phrase> {
-  const { offset, detail } = await findFirstRecord(facts, partition, fromOffset);
+  return formatRecord(partition, await findFirstRecord(facts, partition, fromOffset));
+}
+
+/** Like `describeRecord`, with a sentence that says how long that record has been waiting. */
+export async function describeRecordAndAge(
+  facts: Facts,
+  partition: PartitionFacts,
+  fromOffset: Offset,
+): Promise<{ record: Phrase; age: Phrase }> {
+  const summary = await findFirstRecord(facts, partition, fromOffset);
+  const agesMs = await fetchRecordAgesMs(facts, [partition], () => summary.offset);
+  return { record: formatRecord(partition, summary), age: describeAge(agesMs.get(partition)) };
+}
+
+function formatRecord(partition: PartitionFacts, { offset, detail }: RecordSummary): Phrase {
   const record = msg`the record at offset ${offset} in ${formatPartition(partition)}`;
   return detail === undefined ? record : msg`${record} (${detail})`;
 }
@@ -180,7 +195,9 @@ async function findFirstRecord(
     ISOLATION_LEVELS[reader?.trace.isReadCommitted ? 'committed' : 'uncommitted'];
   let offset = fromOffset;
   for (let fetchCount = 0; fetchCount < MAX_FETCHES_PER_RECORD; fetchCount++) {
-    const result = await fetchPartition(facts.client, partition, offset, isolationLevel);
+    const maxBytes = fetchCount === 0 ? FIRST_FETCH_BYTES : LATER_FETCH_BYTES;
+    const options = { isolationLevel, maxBytes };
+    const result = await fetchPartition(facts.client, partition, offset, options);
     const batches = result?.records ?? NO_BYTES;
     const aborted = result?.abortedTransactions ?? [];
     try {
@@ -201,11 +218,9 @@ async function fetchPartition(
   client: ClusterClient,
   { topic, partition, leader }: PartitionFacts,
   offset: Offset,
-  isolationLevel: number,
+  { isolationLevel, maxBytes }: { isolationLevel: number; maxBytes: number },
 ): Promise<Pick<FetchResult, 'records' | 'abortedTransactions'> | undefined> {
-  const partitions = [
-    { partition, fetchOffset: BigInt(offset), partitionMaxBytes: MAX_FETCH_BYTES },
-  ];
+  const partitions = [{ partition, fetchOffset: BigInt(offset), partitionMaxBytes: maxBytes }];
   const request = { maxWaitMs: 0, minBytes: 1, isolationLevel, topics: [{ topic, partitions }] };
   const response = await catchRequestError(() => client.sendToBroker(leader, Fetch, request));
   return isRequestError(response) ? undefined : response.responses[0]?.partitions[0];
@@ -274,8 +289,7 @@ export async function fetchRecordAgesMs(
   return agesMs;
 }
 
-/** Returns a sentence that says how long a record has been waiting. */
-export function describeRecordAge(ageMs: number | undefined): Phrase {
+function describeAge(ageMs: number | undefined): Phrase {
   if (ageMs === undefined) return msg`How long the record has been waiting is unknown.`;
   return msg`By its timestamp, the record has been waiting for ${formatDuration(ageMs)}.`;
 }

@@ -91,10 +91,11 @@ async function checkFullWindow(facts: ShareFacts): Promise<Finding | undefined> 
     const record = await describeRecord(facts, partition, lock.firstOffset);
     const parts = msg`${describeGroup(facts.description)} has not acknowledged ${record}.
       ${describeLock(facts, lock)} The partition delivers no new records, because the group is as
-      far ahead of this one as ${formatCode('share.partition.max.record.locks')} allows: make the
+      far ahead of this record as ${formatCode('share.partition.max.record.locks')} allows: make the
       member accept, release or reject the record, or raise that setting.`;
     // A busy group often fills its window, but not with a record that has failed before.
-    return { cause: 'full-window', isProblem: lock.deliveryCount > 1, parts };
+    const isProblem = lock.deliveryCount > 1;
+    return { cause: 'full-window', isProblem, parts, partitionName: toPartitionName(partition) };
   }
   return undefined;
 }

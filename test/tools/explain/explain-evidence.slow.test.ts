@@ -203,6 +203,21 @@ test.each([
   await expectCause(fixture, 'all-consumed', false);
 });
 
+test('a member that is stuck in one partition is named with an older record of another', async () => {
+  await using fixture = await startFixture({ topics: ['orders', 'payments'] });
+  await fixture.produce(1);
+  await fixture.broker.produce('payments', [{ key: 'old', value: 'a', timestamp: 1 }]);
+  const member = fixture.client('shop');
+  await member.joinAlone({}, ['orders', 'payments']);
+  await member.fetchCommittedOffset();
+  for (let attempt = 0; attempt < 4; attempt++) await member.fetchAt(0);
+  const explanation = await expectCause(fixture, 'stuck', true, /\(key k0\) repeatedly/);
+  expect(explanation).not.toHaveProperty('partitionName');
+  expect(explanation.others).toEqual([
+    { cause: 'backlog', isProblem: false, sentence: expect.stringContaining('(key old)') },
+  ]);
+});
+
 test('a member that stays at a record is named with it, until it commits past it', async () => {
   await using fixture = await startFixture();
   await fixture.produce(3);

@@ -454,19 +454,21 @@ test('in a cluster, it joins what the nodes know, and names a partition without 
 });
 
 test.each([
-  ['read_committed', false, 'offset 3'],
+  ['read_committed', false, 'offset 14'],
   ['read_uncommitted', true, 'offset 0'],
 ])(
   'after an abort, a consumer with %s is named with the record that it got',
   async (_, readUncommitted, offset) => {
     await using fixture = await oneBroker();
     const transaction = await fixture.openTransaction('orders');
-    // The aborted records exceed what one Fetch of the diagnosis reads.
-    await transaction.send({ topic: 'orders', messages: [{ value: 'x'.repeat(2000) }] });
+    // Each aborted batch exceeds what the first Fetch of the diagnosis reads.
+    for (let count = 0; count < 12; count++) {
+      await transaction.send({ topic: 'orders', messages: [{ value: 'x'.repeat(2000) }] });
+    }
     await transaction.abort();
     // The marker is written after the response, and must precede the next record.
     await eventually(
-      async () => (await (await fixture.admin()).fetchTopicOffsets('orders'))[0]?.high === '3',
+      async () => (await (await fixture.admin()).fetchTopicOffsets('orders'))[0]?.high === '14',
     );
     await fixture.produce('orders');
     await fixture.consume('orders', { readUncommitted, eachMessage: () => fixture.never });
