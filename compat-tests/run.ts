@@ -8,7 +8,6 @@ import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { commandLine, numberOf, oneOf } from './support/command-line';
-import { REQUIRES_ALL_TOOLS } from './support/missing-tools';
 import { commonOptions } from './support/ottla';
 import { type Command, runSuites } from './support/runner';
 import type { AnySuite } from './support/suite';
@@ -163,7 +162,8 @@ function parse(args: readonly string[]): Command | 'list' | undefined {
   return {
     suites: chosen.flatMap(({ name }) => suitesNamed(name)),
     areNamed,
-    requiresAllTools: REQUIRES_ALL_TOOLS,
+    // Nobody reads the log of a green job. GitHub sets this variable in every job.
+    requiresAllTools: process.env.GITHUB_ACTIONS === 'true',
     onlyPrepares: values.prepare,
     options: {
       checkout: values.checkout,

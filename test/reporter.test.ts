@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { skipIf } from './support/skip';
+import { skipIf, skipWithoutTool } from './support/skip';
 
 const { longFiles, skipReasons } = require('./support/reporter.js') as {
   longFiles(results: readonly unknown[]): string[];
@@ -46,4 +46,14 @@ test('the reporter prints each reason for skipped tests once', () => {
 
 test('nothing is skipped on a machine that has what a test needs', () => {
   expect(skipIf(false, 'no shell')).toEqual({ test, describe });
+});
+
+test('a missing tool skips a test only outside CI', () => {
+  const variables = jest.replaceProperty(process, 'env', { CI: 'true' });
+  const inCi = skipWithoutTool('Java', false);
+  variables.replaceValue({});
+  const outsideCi = skipWithoutTool('Java', false);
+  variables.restore();
+  expect(inCi.test).toBe(test);
+  expect(outsideCi.test).not.toBe(test);
 });

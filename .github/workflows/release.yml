@@ -166,6 +166,7 @@ jobs:
     needs: [build, github]
     if: ${{ !cancelled() && needs.github.result == 'success' }}
     strategy:
+      fail-fast: false
       matrix:
         arch: ${{ fromJSON(needs.github.outputs.image-architectures) }}
     runs-on: ${{ matrix.arch == 'arm64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}

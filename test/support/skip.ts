@@ -1,6 +1,5 @@
 /** The only way to skip a test. The reporter prints the reasons at the end of a run. */
 import { existsSync } from 'node:fs';
-import { REQUIRES_ALL_TOOLS } from '../../compat-tests/support/missing-tools';
 
 interface Definitions {
   readonly test: jest.It;
@@ -19,9 +18,9 @@ export function skipIf(condition: boolean, reason: string): Definitions {
   };
 }
 
-/** For a program that can be installed. On GitHub, the test runs without it, and so fails. */
+/** For a program that can be installed. In CI, the test runs without it, and so fails. */
 export const skipWithoutTool = (name: string, isInstalled: boolean): Definitions =>
-  skipIf(!isInstalled && !REQUIRES_ALL_TOOLS, `${name} is not installed`);
+  skipIf(!isInstalled && !process.env.CI, `${name} is not installed`);
 
 export const skipOnWindows = (reason: string): Definitions =>
   skipIf(process.platform === 'win32', reason);
