@@ -5,6 +5,7 @@
  */
 
 const FENCE = '```';
+const IN_PROJECT = 'Then run this in your project:';
 
 const formatCode = (language, ...lines) => [FENCE + language, ...lines, FENCE].join('\n');
 const isOnGitHub = ({ repository }) => repository !== null;
@@ -44,7 +45,6 @@ function describeBuild(target) {
   return [
     'ottla has no release yet, so build it in a clone:',
     formatCode('sh', `npm ci && npm run package -- ${target}`),
-    'Then install it from there:',
   ];
 }
 
@@ -64,7 +64,9 @@ function describeNpm(release) {
   // GitHub's .gitignore for Node.js has *.tgz.
   const add = `git add -f ${getTarballName(release)}`;
   const advice = `Commit that file with \`${add}\`, because \`npm ci\` needs it.`;
-  return isOnGitHub(release) ? [commands, advice] : [...describeBuild('npm'), commands, advice];
+  return isOnGitHub(release)
+    ? [commands, advice]
+    : [...describeBuild('npm'), IN_PROJECT, commands, advice];
 }
 
 /** Before the first release, there is no site, and the README begins with a clone. */
@@ -83,7 +85,11 @@ function describePip(release) {
       'The quoted string also works in `requirements.txt`.',
     ];
   }
-  return [...describeBuild('wheel'), formatCode('sh', `pip install path/to/clone/release/${file}`)];
+  return [
+    ...describeBuild('wheel'),
+    IN_PROJECT,
+    formatCode('sh', `pip install path/to/clone/release/${file}`),
+  ];
 }
 
 function describeMaven(release) {
@@ -112,7 +118,11 @@ function describeLocalJar(release) {
   const pom = `ottla-${release.version}.pom`;
   const install = `mvn install:install-file -Dfile=${jar} -DpomFile=${pom}`;
   if (!isOnGitHub(release)) {
-    return [...describeBuild('jar'), formatCode('sh', 'cd path/to/clone/release', install)];
+    return [
+      ...describeBuild('jar'),
+      'Then install the jar:',
+      formatCode('sh', 'cd release', install),
+    ];
   }
   const downloads = [jar, pom].map((file) => `curl -fsSLO ${getDownloadUrl(release, file)}`);
   return [
@@ -133,7 +143,7 @@ function describeArchive(release) {
     return [formatCode('sh', download, ...addToPath), `${systems} ${missing}`];
   }
   const unpack = `tar -xzf path/to/clone/release/${dir}.tar.gz`;
-  return [...describeBuild('archive'), formatCode('sh', unpack, ...addToPath), systems];
+  return [...describeBuild('archive'), IN_PROJECT, formatCode('sh', unpack, ...addToPath), systems];
 }
 
 function describeImage(release) {
