@@ -100,7 +100,7 @@ export const search = {
         boost: { title: 4, titles: 1.5, text: 1 },
         boostDocument: weighSection,
         // Nearly every page has these stems, so the other words of a query say more.
-        boostTerm: (term) => (/^(kafka|broker|messag|test)$/.test(term) ? 0.4 : 1),
+        boostTerm: (term) => (/^(kafka|broker|messag|test|work)$/.test(term) ? 0.4 : 1),
         // Only the last term can be incomplete, and short words resemble too many others.
         prefix: (_term, index, terms) => index === terms.length - 1,
         fuzzy: (term) => (term.length > 5 ? 1 : false),

@@ -30,6 +30,9 @@ const ANSWER_BY_QUERY = {
   pytest: 'guides/pytest',
   'schema registry': 'guides/schema-registry',
   'change port': 'guides/local-broker#change-the-port',
+  'does it work on windows': 'reference/systems',
+  'connect from another container': 'guides/containers#connect-from-another-container',
+  'seed messages from a file': 'guides/local-broker#seed-a-topic-with-messages-from-a-file',
   strict: 'reference/differences#strict-mode',
 
   // The user needs an example, and not only the rule.
