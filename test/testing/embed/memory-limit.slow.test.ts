@@ -295,7 +295,9 @@ test('ottla exec prints and logs the line even if the command succeeds', async (
       .then(() => producer.send({ topic: 't', messages }))
       .finally(() => process.exit(0));`;
   const exec = [COMMAND, 'exec', '--topics', 't:40', '--log-file', logFile];
-  const args = ['--import', container, ...exec, '--', process.execPath, '-e', script];
+  // On a recent Node.js, KafkaJS would print a TimeoutNegativeWarning.
+  const client = [process.execPath, '--no-warnings', '-e', script];
+  const args = ['--import', container, ...exec, '--', ...client];
   expect(await run(process.execPath, args, { env: ENV })).toMatchObject({
     exitCode: 0,
     stderr: expect.stringMatching(/^ottla: rejecting records.*dataDir.*\n$/),
