@@ -17,7 +17,7 @@ import {
   explainMissingMembers,
 } from './empty-groups';
 import type { Facts } from './facts';
-import type { Finding } from './finding';
+import type { CheckResult, Finding } from './finding';
 import {
   checkDuplicateInstanceId,
   checkFailedRequests,
@@ -46,7 +46,9 @@ import {
 } from './producers';
 import { checkBacklog, checkRepeatedRecord } from './progress';
 
-type Check<Input = Facts> = (facts: Input) => Finding | undefined | Promise<Finding | undefined>;
+type Check<Input = Facts> = (
+  facts: Input,
+) => CheckResult | undefined | Promise<CheckResult | undefined>;
 
 // Few groups are of these types, so their checks load on first use.
 const loadShareChecks = (): typeof import('./share-groups') => require('./share-groups');
@@ -114,7 +116,7 @@ export async function runChecks(facts: Facts): Promise<Finding[]> {
     .map(({ partitionName: _, ...finding }) => finding);
 }
 
-async function findCauses(facts: Facts): Promise<Finding[]> {
+async function findCauses(facts: Facts): Promise<CheckResult[]> {
   if (facts.description.members.length > 0) return collectFindings(CHECKS_WITH_MEMBERS, facts);
 
   const manualAssignment = checkManualAssignment(facts);
@@ -124,8 +126,8 @@ async function findCauses(facts: Facts): Promise<Finding[]> {
   return findings.length > 0 ? findings : [manualAssignment];
 }
 
-async function collectFindings(checks: readonly Check[], facts: Facts): Promise<Finding[]> {
-  const findings: Finding[] = [];
+async function collectFindings(checks: readonly Check[], facts: Facts): Promise<CheckResult[]> {
+  const findings: CheckResult[] = [];
   for (const check of checks) {
     const finding = await check(facts);
     if (finding !== undefined) findings.push(finding);
@@ -190,7 +192,7 @@ async function checkManualPositions(facts: Facts): Promise<Finding | undefined> 
   return checkPositions({ ...facts, partitions });
 }
 
-function checkBacklogByGroupType(facts: Facts): Promise<Finding | undefined> {
+function checkBacklogByGroupType(facts: Facts): Promise<CheckResult | undefined> {
   if (facts.description.type === 'share') return loadShareChecks().checkShareBacklog(facts);
   return checkBacklog(facts);
 }

@@ -53,6 +53,10 @@ export interface Finding {
   readonly isProblem: boolean;
   /** The evidence and the remedy. */
   readonly parts: Phrase;
-  /** The name of the partition whose waiting record it names. `runChecks` removes this field. */
+}
+
+/** A finding, with what only `runChecks` needs to know about it. */
+export interface CheckResult extends Finding {
+  /** The partition whose waiting record the finding names. */
   readonly partitionName?: string;
 }

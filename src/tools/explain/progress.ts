@@ -6,7 +6,7 @@ import { toPartitionName } from '../admin/cluster-client';
 import { isOriginOfHost } from '../observer/reports/evidence';
 import { isOpen } from './connections';
 import type { Facts } from './facts';
-import type { Finding } from './finding';
+import type { CheckResult } from './finding';
 import { getFirstUnfinishedOffset, getLag, type PartitionFacts } from './partition-facts';
 import {
   describeRecord,
@@ -32,7 +32,7 @@ import {
 const STUCK_FETCH_COUNT = 3;
 
 /** Reports a record that a member keeps rewinding to, or at which member after member starts. */
-export async function checkRepeatedRecord(facts: Facts): Promise<Finding | undefined> {
+export async function checkRepeatedRecord(facts: Facts): Promise<CheckResult | undefined> {
   for (const partition of selectUnfinishedPartitions(facts.partitions)) {
     const offset = findRepeatedOffset(facts, partition);
     if (offset === undefined || !(await mayHaveMessages(facts, partition, offset))) continue;
@@ -72,7 +72,7 @@ function findRepeatedOffset(facts: Facts, partition: PartitionFacts): Offset | u
 export async function checkBacklog(
   facts: Facts,
   describeReader = (partition: PartitionFacts) => describeLastFetch(facts, partition),
-): Promise<Finding | undefined> {
+): Promise<CheckResult | undefined> {
   const { description } = facts;
   const laggingPartitions = facts.partitions.filter((partition) => getLag(partition) > 0);
   const agesMs = await fetchRecordAgesMs(facts, laggingPartitions);

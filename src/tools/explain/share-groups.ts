@@ -14,7 +14,7 @@ import {
   type ShareLock,
 } from '../observer/reports/inspection';
 import { type Facts, fetchSettings } from './facts';
-import type { Finding } from './finding';
+import type { CheckResult, Finding } from './finding';
 import { getFirstUnfinishedOffset, getLag, type PartitionFacts } from './partition-facts';
 import { explainOpenTransaction, formatResetCommand } from './positions';
 import { checkBacklog } from './progress';
@@ -68,7 +68,7 @@ export async function collectShareFacts(facts: Facts): Promise<ShareFacts> {
 }
 
 /** Reports the oldest unacknowledged record, and the member that holds its lock. */
-export async function checkShareBacklog(groupFacts: Facts): Promise<Finding | undefined> {
+export async function checkShareBacklog(groupFacts: Facts): Promise<CheckResult | undefined> {
   const facts = await collectShareFacts(groupFacts);
   return checkBacklog(facts, (partition) => {
     const offset = getFirstUnfinishedOffset(partition);
@@ -81,7 +81,7 @@ export async function checkShareBacklog(groupFacts: Facts): Promise<Finding | un
  * Reports a record that blocks its partition. A share group may lock only a window of offsets that
  * starts at its first unacknowledged record, so that record can hold back all later ones.
  */
-async function checkFullWindow(facts: ShareFacts): Promise<Finding | undefined> {
+async function checkFullWindow(facts: ShareFacts): Promise<CheckResult | undefined> {
   for (const partition of facts.partitions) {
     const locks = listLocks(facts, partition);
     const lock = locks.find(({ isBlocking }) => isBlocking);
