@@ -59,14 +59,15 @@ function formatNpmCommands(release) {
 }
 
 function describeNpm(release) {
-  const commands = formatNpmCommands(release);
-  if (release.registries.npm) return [commands];
+  const steps = [
+    'Install ottla in your project. In a new one, run `npm init -y` first.',
+    formatNpmCommands(release),
+  ];
+  if (release.registries.npm) return steps;
   // GitHub's .gitignore for Node.js has *.tgz.
   const add = `git add -f ${getTarballName(release)}`;
   const advice = `Commit that file with \`${add}\`, because \`npm ci\` needs it.`;
-  return isOnGitHub(release)
-    ? [commands, advice]
-    : [...describeBuild('npm'), IN_PROJECT, commands, advice];
+  return isOnGitHub(release) ? [...steps, advice] : [...describeBuild('npm'), ...steps, advice];
 }
 
 /** Before the first release, there is no site, and the README begins with a clone. */
