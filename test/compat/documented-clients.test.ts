@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseExpected } from '../../compat-tests/clients/kafkajs/results';
 import { TEST_COUNT } from '../../compat-tests/clients/librdkafka/suite';
-import { readCodeBlocks } from '../../compat-tests/support/code-blocks';
+import { findCodeBlocks, readCodeBlocks } from '../../compat-tests/support/code-blocks';
 import { neededSettings } from '../../compat-tests/support/docs';
 import { ROOT } from '../support/root';
 
@@ -62,14 +62,24 @@ describe("the clients' own test suites", () => {
 
   test.each([
     ['README.md', 'kafkajs'],
-    ['docs/index.md', 'kafkajs'],
-    ['docs/index.md', 'librdkafka'],
     [COMPATIBILITY_PAGE, 'kafkajs'],
     [COMPATIBILITY_PAGE, 'librdkafka'],
   ] as const)('%s shows the last line that the suite %s prints', (page, suite) => {
     const { passed, skipped } = expectedCounts[suite];
-    expect(readText(page)).toMatch(RegExp(`\\s${passed} passed, 0 failed, ${skipped} skipped`));
+    expect(findCodeBlocks(page, `npm run compat -- ${suite}`)[0]).toContain(
+      `\n${passed} passed, 0 failed, ${skipped} skipped\n`,
+    );
   });
+
+  test.each(['kafkajs', 'librdkafka'] as const)(
+    'the landing page has the result of %s',
+    (suite) => {
+      const { passed, skipped } = expectedCounts[suite];
+      const lines = readText('docs/index.md').split('\n');
+      const row = lines.find((line) => line.startsWith(`| [${suite}]`));
+      expect(row).toContain(`| ${passed} passed, 0 failed, ${skipped} skipped.`);
+    },
+  );
 
   test.each(['kafkajs', 'librdkafka'])('the page lists the settings for %s', (suite) => {
     const settings = neededSettings(join(ROOT, `compat-tests/clients/${suite}/cluster.properties`));
