@@ -13,7 +13,6 @@ import type { HelperSettings, LocalHelpers } from './helpers/local-helpers';
 import type { TestHelpers } from './helpers/types';
 import { PLUMBING, type Plumbing, type WithPlumbing } from './plumbing';
 import type { ResetOptions, StateHelpers } from './state/types';
-import { OUTERMOST_SUITE } from './traffic/setup-writes';
 
 const SUITE = rule('a string', (value) => typeof value === 'string');
 const SUITES = rule('an array', Array.isArray);
@@ -123,7 +122,7 @@ export class LazyHelpers {
     consumers.forgetReconnectingClients();
     await this.#reset({ deleteTopics: true, deleteSubjects: 'own' });
     this.#localHelpers?.diagnostics.forgetFailures();
-    setupWrites.start(OUTERMOST_SUITE);
+    setupWrites.startFile();
   }
 
   /**

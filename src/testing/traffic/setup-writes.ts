@@ -6,7 +6,7 @@ import { SCHEMAS_TOPIC } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 
 /** The id of a whole test file or test class. */
-export const OUTERMOST_SUITE = '';
+const OUTERMOST_SUITE = '';
 
 export class SetupWrites {
   /** The suite whose setup is running. A new broker is in the setup of the outermost one. */
@@ -16,9 +16,15 @@ export class SetupWrites {
 
   /** Begins the setup of a suite. Without a suite, it only ends the current setup. */
   start(suite?: string): void {
-    // The entry is from an earlier suite with the same id, for example in the previous test file.
+    // A setup can run again, for example a fixture of pytest in another module.
     if (suite !== undefined && suite !== this.#suite) this.#topicsBySuite.delete(suite);
     this.#suite = suite;
+  }
+
+  /** Begins the setup of another test file or class, whose suites may have the same ids. */
+  startFile(): void {
+    this.#topicsBySuite.clear();
+    this.#suite = OUTERMOST_SUITE;
   }
 
   onProduced(topic: string): void {
@@ -29,7 +35,7 @@ export class SetupWrites {
 
   /** A setup that saves or removes its messages itself does not expect tests to find them. */
   onSnapshotOrReset(): void {
-    if (this.#suite !== undefined) this.#topicsBySuite.clear();
+    if (this.#suite !== undefined) this.#topicsBySuite.delete(this.#suite);
   }
 
   /** Ends the current setup, and throws OperatorError if that of one of `suites` has produced. */
