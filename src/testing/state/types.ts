@@ -8,6 +8,9 @@ export interface StateHelpers {
   /**
    * Empties all topics, and deletes the groups and transactions of clients that have disconnected.
    * Restores settings, ACLs, quotas, users, faults and the clock. Restarts and resumes nodes.
+   * Leaders that have moved return to their preferred nodes, but coordinators and the controller
+   * do not.
+   *
    * Running clients continue, and get every record that is written afterwards. The offsets of the
    * topics that they read continue. All other topics start at offset 0 again.
    *

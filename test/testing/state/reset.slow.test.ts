@@ -128,6 +128,29 @@ describe('after a reset', () => {
     expect(names()).toEqual(['t-0']);
   });
 
+  test('the preferred leaders are back and start at offset 0, whichever node was killed', async () => {
+    const cluster = await threeBrokers({ topics: ['t:3'] });
+    const fetchLeaders = async ({ port }: { port: number }) => {
+      const { topics } = await ask(port, Metadata, { topics: [{ name: 't' }] });
+      return topics[0]?.partitions.map(({ leaderId }) => leaderId);
+    };
+    const records = [0, 1, 2].map((partition) => ({ partition, value: 'a' }));
+    const write = () => cluster.produce('t', records, LONG_TIMEOUT);
+    await write();
+    const leaders = await fetchLeaders(cluster.node(1));
+    // One of the nodes is the active controller.
+    const kills = cluster.nodes.map((node) => () => node.kill());
+    for (const changeLeaders of [...kills, () => cluster.moveLeader('t', 0, LONG_TIMEOUT)]) {
+      await changeLeaders();
+      // The followers do not know the high watermark of this write when the reset begins.
+      await write();
+      await cluster.reset();
+      expect(await Promise.all(cluster.nodes.map(fetchLeaders))).toEqual(Array(3).fill(leaders));
+      await write();
+      expect(await contents(cluster)).toEqual(['0:a', '0:a', '0:a']);
+    }
+  });
+
   test('all nodes run, and each replica has only the new records', async () => {
     const cluster = await threeBrokers();
     await cluster.produce('t', messages(...'abc'));

@@ -70,7 +70,15 @@ export class LogsPart implements StatePart<SavedLogs> {
   }
 
   findRestoreBlocker(): Blocker {
-    const replica = this.nodes.replicas.find(
+    const { replicas } = this.nodes;
+    // A new leader's old high watermark looks like a pending write, so its offsets would continue.
+    const newLeader = replicas.find(
+      ({ log, leaderState }) =>
+        log && leaderState && log.highWatermark < leaderState.epochStartOffset,
+    );
+    if (newLeader) return `the new leader of ${formatReplica(newLeader)} waits for its followers`;
+
+    const replica = replicas.find(
       ({ log }) => log !== undefined && log.reportedEndOffset < log.endOffset,
     );
     return replica && `${formatReplica(replica)} is being written`;

@@ -1,10 +1,11 @@
 /**
  * The part of the state that is in the metadata: topics, settings, features, quotas, ACLs, users
- * and tokens. The registrations of brokers and the leaders of partitions are not restored.
+ * and tokens. The registrations of brokers and the leaders of system topics are not restored.
  */
 import { isSystemTopic, type Offset, type Uuid } from '../../../base/ids';
 import { invariant } from '../../../base/invariant';
 import type { QuorumController } from '../../../controller/controller';
+import { partitionChangeRecord } from '../../../controller/partitions/partition-change';
 import { removeExpiredTokens } from '../../../controller/requests/delegation-tokens';
 import { METADATA_VERSION } from '../../../metadata/features';
 import { RESOURCE_TYPES, resourceOfKey } from '../../../metadata/image/config-resources';
@@ -22,6 +23,7 @@ import { type MetadataRecord, metadataRecord } from '../../../metadata/records/m
 import type { SavedMetadata, TestCluster } from '../../cluster';
 import { findReadersByTopic } from '../coordinated-groups';
 import type { StatePart, TopicFilter } from '../part';
+import { sortReplicas } from '../preferred-leaders';
 import type { Blocker, RunningNodes } from '../running-nodes';
 
 type Entries<Value> = ReadonlyMap<string, Value> | ShardedMap<Value>;
@@ -90,6 +92,7 @@ export class MetadataPart implements StatePart<SavedMetadata> {
       ...buildQuotaRecords(image, saved.image),
       ...buildSecurityRecords(image, saved.image),
     ]);
+    await this.nodes.waitUntilReady(() => this.#tryToRestoreLeaders(saved));
   }
 
   restore(): void {
@@ -128,6 +131,38 @@ export class MetadataPart implements StatePart<SavedMetadata> {
       }
     }
     return { topics: [...topicsByName.values()], leftoverReaders };
+  }
+
+  /** A restarted node can lead only when it is in sync again, so this may take several calls. */
+  #tryToRestoreLeaders(saved: SavedMetadata): Blocker {
+    const [firstMoved] = this.#findMovedPartitions(this.nodes.image, saved);
+    if (firstMoved === undefined) return undefined;
+
+    const controller = this.#findActiveController();
+    if (controller?.machine === undefined) return 'there is no active controller';
+    const { context } = controller.machine;
+    const records = [...this.#findMovedPartitions(context.image, saved)]
+      .map(({ topic, index, replicas }) =>
+        partitionChangeRecord(context, topic, index, { replicas, election: 'preferred' }),
+      )
+      .filter((record) => record !== undefined);
+    if (records.length > 0) controller.write(records);
+    return `a preferred leader of ${firstMoved.topic.name} has not been elected`;
+  }
+
+  /** Yields the partitions to change, each with the order that its replicas must get. */
+  *#findMovedPartitions(image: MetadataImage, saved: SavedMetadata) {
+    for (const topic of listUserTopics(image)) {
+      const savedPartitions = saved.image.topicById(topic.id)?.partitions;
+      for (const [index, current] of topic.partitions.entries()) {
+        const savedReplicas = savedPartitions?.get(index)?.replicas ?? [];
+        const replicas = isSame(sortReplicas(savedReplicas), sortReplicas(current.replicas))
+          ? savedReplicas
+          : this.cluster.preferredLeaders.getOrder(topic.id, index, current.replicas);
+        const hasMoved = current.leader !== replicas[0] || !isSame(current.replicas, replicas);
+        if (hasMoved) yield { topic, index, replicas };
+      }
+    }
   }
 
   /** Lets the active controller write the records, and waits until all nodes have applied them. */
@@ -193,7 +228,7 @@ function buildDeletionRecords(current: MetadataImage, topics: readonly Topic[]):
 /** Returns a string such as `1,2 2,3`, which does not depend on the order of the replicas. */
 function formatAssignment({ partitions }: Topic): string {
   const replicaLists = Array.from(partitions.entries(), ([, { replicas }]) =>
-    [...replicas].sort((a, b) => a - b),
+    sortReplicas(replicas),
   );
   return replicaLists.map((replicas) => replicas.join(',')).join(' ');
 }
