@@ -10,6 +10,7 @@ import { deepStrictEqual, ok } from 'node:assert/strict';
 import { type RunningBroker, type RunningCluster, startBroker, startCluster } from '../../../src';
 import type { OwnBrokersSuite } from '../../support/suite';
 import { Host, type Library, missingLibrary } from '../services/host';
+import { leaderSuites } from './leaders';
 
 /**
  * How the service gets its partitions: from a group with one of the protocols, or by `assign()`.
@@ -155,4 +156,4 @@ function suiteOf(
 export const suites = CLIENTS.flatMap((client) => [
   suiteOf('reset', client, startBroker),
   suiteOf('reset-cluster', client, startCluster),
-]);
+]).concat(leaderSuites);

@@ -26,6 +26,7 @@ export type Library =
 
 export type ServiceName =
   | ('consumer' | 'producer' | 'topic-lister' | 'invoicer' | 'copier' | 'recorder' | 'snippet')
+  | 'relay'
   | ('billing' | 'spring-billing' | 'streams-billing')
   | ('wallet' | `${'spring' | 'nestjs' | 'faststream'}-defaults`)
   | `slow-${'nestjs' | 'faststream' | 'quix' | 'librdkafka' | 'streams'}`;

@@ -11,6 +11,7 @@ public final class Host {
     private static final Map<String, Service.Body> SERVICES = Map.of(
         "consumer", Consumer::run,
         "copier", Copier::run,
+        "relay", Relay::run,
         "billing", PlainBilling::run,
         "spring-billing", SpringBilling::run,
         "streams-billing", StreamsBilling::run,

@@ -1,0 +1,84 @@
+/**
+ * A service with default settings stays connected while one test moves leaders, and a reset moves
+ * them back. It begins the next test with outdated metadata. The service copies `in` to `out`.
+ */
+import { deepStrictEqual, notDeepStrictEqual, ok, rejects } from 'node:assert/strict';
+import { type RunningCluster, startCluster } from '../../../src';
+import { Metadata } from '../../../src/protocol/apis';
+import { ask } from '../../../test/testing/embed/cluster-requests';
+import type { OwnBrokersSuite } from '../../support/suite';
+import { Host, type Library, missingLibrary } from '../services/host';
+
+const LIBRARIES: readonly Library[] = ['kafkajs', 'confluent-kafka', 'Java'];
+const LONG_TIMEOUT = { timeout: 60_000 };
+
+/** The leader of `out`, and then those of `in`. */
+async function fetchLeaders({ nodes }: RunningCluster): Promise<number[]> {
+  const node = nodes.find(({ state }) => state === 'running');
+  ok(node !== undefined);
+  const { topics } = await ask(node.port, Metadata, { topics: [{ name: 'out' }, { name: 'in' }] });
+  return topics.flatMap(({ partitions }) => partitions.map(({ leaderId }) => leaderId));
+}
+
+async function check(cluster: RunningCluster): Promise<void> {
+  const produce = (values: string) =>
+    cluster.produce(
+      'in',
+      [...values].map((value, partition) => ({ value, partition })),
+    );
+  const letServiceFindLeaders = async () => {
+    await produce('xyz');
+    await cluster.waitForIdle('g', LONG_TIMEOUT);
+  };
+  /** It has the default timeouts, because the test of a user has them too. */
+  const runNextTest = async () => {
+    await produce('abc');
+    await rejects(cluster.expectMessages('out', 0), /but found/);
+    const copies = await cluster.expectMessages('out', 3, { as: 'string' });
+    deepStrictEqual(copies.map(({ value }) => value).sort(), [...'abc']);
+  };
+
+  await cluster.waitForGroup('g', LONG_TIMEOUT);
+  await letServiceFindLeaders();
+  const leaders = await fetchLeaders(cluster);
+  const [outputLeader] = leaders;
+  ok(outputLeader !== undefined);
+  const kill = () => cluster.node(outputLeader).kill();
+  const move = () => Promise.all([cluster.moveLeader('in'), cluster.moveLeader('out')]);
+  for (const changeLeaders of [kill, move]) {
+    await changeLeaders();
+    await letServiceFindLeaders();
+    notDeepStrictEqual(await fetchLeaders(cluster), leaders);
+    await cluster.reset();
+    deepStrictEqual(await fetchLeaders(cluster), leaders);
+    await runNextTest();
+  }
+}
+
+async function run(library: Library): Promise<void> {
+  const topics = ['in:3', 'out'];
+  const [cluster, host] = await Promise.all([startCluster({ topics }), Host.start(library)]);
+  host.run('relay', { servers: cluster.bootstrapServers, group: 'g', topics: ['in'] });
+  try {
+    await check(cluster);
+  } catch (error) {
+    throw new Error(`${error}\nThe service printed:\n${host.tail}`, { cause: error });
+  } finally {
+    await host.kill();
+    await cluster.stop();
+  }
+}
+
+export const leaderSuites: OwnBrokersSuite[] = LIBRARIES.map((library) => ({
+  name: 'reset-cluster',
+  broker: 'own',
+  missing: () => missingLibrary(library),
+  cases: [
+    {
+      name: `${library} with default settings copies each record once after the leaders moved back`,
+      isLong: true,
+      matrix: 'restored leaders',
+      run: () => run(library),
+    },
+  ],
+}));
