@@ -282,6 +282,8 @@ export interface ListenOptions {
   readonly port: number;
   /** Called for each connection. A new object applies to new connections. */
   readonly tls?: (() => TlsSettings) | undefined;
+  /** Whether this port keeps the process running. By default, the network decides. */
+  readonly keepsProcessAlive?: boolean;
 }
 
 export interface ConnectOptions {

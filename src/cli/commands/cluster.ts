@@ -22,7 +22,7 @@ import {
   REGISTRY_PORT,
 } from '../../settings/http-port';
 import type { Properties } from '../../settings/settings';
-import { findFreePorts } from '../../testing/embed/free-ports';
+import { claimFreePorts, releasePorts } from '../../testing/embed/free-ports';
 import type * as Relay from '../../tools/endpoints/relay';
 import {
   appendMetricsUrl,
@@ -253,12 +253,11 @@ async function chooseServicePorts(
 async function choosePorts(
   firstPort: number,
   count: number,
-  { network, random }: Platform,
+  platform: Platform,
   usedPorts: readonly number[] = [],
 ): Promise<number[]> {
   if (firstPort > 0) return Array.from({ length: count }, (_, index) => firstPort + index);
-  const candidates = await findFreePorts(network, random, count + usedPorts.length);
-  return candidates.filter((port) => !usedPorts.includes(port)).slice(0, count);
+  return await claimFreePorts(platform, count, usedPorts).finally(() => releasePorts(platform));
 }
 
 /** Writes the properties file of each node, and formats its log directory. */

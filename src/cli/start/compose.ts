@@ -21,7 +21,7 @@ import type { Endpoint } from '../../settings/listeners';
 import { merge, overridesSetting } from '../../settings/merge';
 import { Settings } from '../../settings/settings';
 import { META_PROPERTIES_FILE } from '../../storage/log-dir/meta-properties';
-import { findFreePorts } from '../../testing/embed/free-ports';
+import { claimFreePorts } from '../../testing/embed/free-ports';
 import {
   DEFAULT_DIR,
   MEMORY_DIR,
@@ -48,12 +48,6 @@ interface PlannedCluster {
   /** Infinite if some brokers run elsewhere, because their number is then unknown. */
   readonly brokerCount: number;
 }
-
-/**
- * A generous estimate: one port for the listener itself, one in case its node needs an additional
- * listener, and one to make up for free ports that are discarded because the file names them.
- */
-const FREE_PORTS_PER_LISTENER = 3;
 
 /** These options describe one node, or generate secrets that the file's security settings lack. */
 const SINGLE_NODE_OPTIONS = [
@@ -178,19 +172,16 @@ async function planSeveralNodes(
   options: NodeOptions,
   platform: Platform,
 ): Promise<PlannedCluster[]> {
-  const { network, random } = platform;
+  const { random } = platform;
   const dir = options.isInMemory ? MEMORY_DIR : resolve(options.dataDir ?? DEFAULT_DIR);
   checkClusterOptions(compose, options, dir);
   const clusters = applyClusterOptions(compose, options, dir, platform);
 
-  const listeners = clusters.flatMap(({ nodes }) => nodes).flatMap(({ plan }) => plan.listeners);
-  const usedPorts = new Set(listeners.map(({ port }) => port));
-  const candidates = await findFreePorts(
-    network,
-    random,
-    FREE_PORTS_PER_LISTENER * listeners.length,
-  );
-  const sparePorts = candidates.filter((port) => !usedPorts.has(port));
+  const allNodes = clusters.flatMap(({ nodes }) => nodes);
+  const ports = allNodes.flatMap(({ plan }) => plan.listeners).map(({ port }) => port);
+  // Each node may need an additional listener for controllers.
+  const spareCount = ports.filter((port) => port === ANY_FREE_PORT).length + allNodes.length;
+  const sparePorts = await claimFreePorts(platform, spareCount, ports);
   const resources = {
     // If the spare ports run out, 0 lets the operating system choose.
     takeFreePort: () => sparePorts.pop() ?? 0,

@@ -66,6 +66,7 @@ class NodeNetwork implements Network {
   }
 
   listen(options: ListenOptions, accept: Accept): Promise<ListeningSocket> {
+    const { host, port, keepsProcessAlive = this.#keepsProcessAlive } = options;
     const server =
       options.tls === undefined ? this.#plainServer(accept) : this.#tlsServer(options.tls, accept);
     return new Promise((resolve, reject) => {
@@ -76,11 +77,10 @@ class NodeNetwork implements Network {
         server.on('error', (error) =>
           this.#log.recurring('warn', 'cannot accept connection', { error }, error.message),
         );
-        if (!this.#keepsProcessAlive) server.unref();
+        if (!keepsProcessAlive) server.unref();
         const address = server.address() as net.AddressInfo;
         resolve({ host: address.address, port: address.port, close: () => closeServer(server) });
       });
-      const { host, port } = options;
       // Exclusive: workers of `node:cluster` must not share the port of their brokers.
       server.listen({ host, port, backlog: BACKLOG, exclusive: true });
     });

@@ -31,6 +31,7 @@ import { Traffic } from '../traffic/traffic';
 import { ClusterMemory } from './cluster-memory';
 import { ControlledShutdowns } from './controlled-shutdowns';
 import { type ClusterContext, EmbeddedNode } from './embedded-node';
+import { releasePorts } from './free-ports';
 import { NetworkPartitions } from './network-partitions';
 import type { NodeSetup } from './node-setup';
 import { parseTopics, type TopicList } from './plan-topics';
@@ -322,6 +323,7 @@ export class EmbeddedCluster implements TestCluster {
       await Promise.all(this.nodes.map((node) => node.stop()));
     } finally {
       this.#memory?.close();
+      await releasePorts(this.platform);
       await Promise.all(this.nodes.map(({ nodeHost }) => nodeHost.closePorts()));
       await this.platform.offload.close();
     }

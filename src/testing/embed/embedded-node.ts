@@ -20,12 +20,14 @@ import {
 } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import type { Disk, Platform } from '../../platform/platform';
+import type { Endpoint } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
 import { NodeHost } from '../../tools/endpoints/node-host';
 import type { LeftoverTopics } from '../clients/leftover-topics';
 import type { Traffic } from '../traffic/traffic';
 import type { ClusterNode } from '../types';
 import type { ControlledShutdowns } from './controlled-shutdowns';
+import { claimFreePorts } from './free-ports';
 import type { NetworkPartitions } from './network-partitions';
 import type { NodeSetup } from './node-setup';
 import type { TopicList } from './plan-topics';
@@ -278,8 +280,11 @@ export class EmbeddedNode implements ClusterNode {
     try {
       const broker = await nodeProcess.runUntilKilled(async () => {
         await this.#portsReleased;
+        const listeners = await Promise.all(
+          this.setup.plan.listeners.map((listener) => this.#assignPort(listener)),
+        );
         if (nodeProcess.isKilled) throw new OperatorError(this.#cancelledStartMessage);
-        return this.#startBroker(nodeProcess);
+        return this.#startBroker(nodeProcess, listeners);
       }, this.#cancelledStartMessage);
       if (nodeProcess.isKilled) throw new OperatorError(this.#cancelledStartMessage);
       this.#onStarted(broker, nodeProcess);
@@ -302,15 +307,21 @@ export class EmbeddedNode implements ClusterNode {
     broker.failed.catch((error: unknown) => this.#onFailure(nodeProcess, error));
   }
 
-  async #startBroker(nodeProcess: VirtualProcess): Promise<KafkaNode> {
+  /** A listener for clients keeps its free port across restarts, so that they find the node. */
+  async #assignPort(listener: Endpoint): Promise<Endpoint> {
+    const { listeners, controllerNames } = this.setup.plan;
+    if (listener.port !== ANY_FREE_PORT || controllerNames.includes(listener.name)) return listener;
+    const boundListener = named(this.#listeners, listener.name);
+    if (boundListener !== undefined) return { ...listener, port: boundListener.port };
+
+    const fixedPorts = listeners.map(({ port }) => port);
+    const [port = ANY_FREE_PORT] = await claimFreePorts(this.#context.platform, 1, fixedPorts);
+    return { ...listener, port };
+  }
+
+  async #startBroker(nodeProcess: VirtualProcess, listeners: Endpoint[]): Promise<KafkaNode> {
     const { networkPartitions, traffic, beforeClients } = this.#context;
     const { format, plan, localHost } = this.setup;
-    // A listener keeps the free port that it had before, so that clients find the node.
-    const listeners = plan.listeners.map((listener) => {
-      if (listener.port !== ANY_FREE_PORT) return listener;
-      const boundListener = this.#listeners.find(({ name }) => name === listener.name);
-      return { ...listener, port: boundListener?.port ?? ANY_FREE_PORT };
-    });
     const platform = createProcessPlatform(
       { ...this.#context.platform, disk: this.#disk },
       nodeProcess,

@@ -1,42 +1,72 @@
-/** Finds free ports for the nodes of a cluster, which must know each other's ports in advance. */
-import type { ListeningSocket, Network, Random } from '../../platform/platform';
+/**
+ * Chooses the ports of nodes. A node's port is closed before its start and after a kill, and no
+ * other test broker may take it then. So nodes get even ports, and a socket on the next odd port
+ * claims each of them. All processes see such a claim, and it cannot outlive its own process.
+ */
+import { OperatorError } from '../../base/operator-error';
+import { systemErrorCode } from '../../base/system-error';
+import type { ListeningSocket, Network, Platform } from '../../platform/platform';
 
 /**
- * The candidates are below the ports that operating systems assign automatically, so no outgoing
- * connection takes one before its node listens on it.
+ * Linux, macOS and Windows give higher ports to outgoing connections and to listeners on port 0.
+ * The range also leaves out the usual fixed ports of Kafka, such as 19092 and 29092.
  */
-const FIRST_CANDIDATE_PORT = 15_000;
-const CANDIDATE_COUNT = 15_000;
-const RETRIED_ATTEMPTS = 200;
+const FIRST_PORT = 20_000;
+const LAST_PORT = 26_999;
+const PAIR_COUNT = (LAST_PORT + 1 - FIRST_PORT) / 2;
+
+/** Each start creates its own network, which exists before the cluster does. */
+const claimsByNetwork = new WeakMap<Network, ListeningSocket[]>();
 
 /**
- * Returns `count` different ports that are free at the moment. Rejects with the error of `listen`
- * if an attempt after the first RETRIED_ATTEMPTS fails.
+ * Claims `count` free ports until `releasePorts`. It avoids `fixedPorts`, which the caller opens
+ * later. Rejects with an OperatorError if too few are free.
  */
-export async function findFreePorts(
-  network: Pick<Network, 'listen'>,
-  random: Pick<Random, 'below'>,
+export async function claimFreePorts(
+  { network, random }: Platform,
   count: number,
+  fixedPorts: readonly number[] = [],
 ): Promise<number[]> {
-  // The sockets stay open until the end, so that no port is chosen twice.
-  const sockets: ListeningSocket[] = [];
-  try {
-    for (let attempt = 0; sockets.length < count; attempt++) {
-      const port = FIRST_CANDIDATE_PORT + random.below(CANDIDATE_COUNT);
-      try {
-        sockets.push(await network.listen({ host: '127.0.0.1', port }, rejectConnection));
-      } catch (error) {
-        // The port is most likely in use, and the next attempt tries another one.
-        if (attempt >= RETRIED_ATTEMPTS) throw error;
-      }
+  const ports: number[] = [];
+  const firstPair = random.below(PAIR_COUNT);
+  for (let attempt = 0; ports.length < count; attempt++) {
+    if (attempt === PAIR_COUNT) {
+      throw new OperatorError(`There is no free port from ${FIRST_PORT} to ${LAST_PORT}.`);
     }
-    return sockets.map(({ port }) => port);
-  } finally {
-    for (const socket of sockets) await socket.close();
+    const port = FIRST_PORT + 2 * ((firstPair + attempt) % PAIR_COUNT);
+    if (fixedPorts.includes(port) || fixedPorts.includes(port + 1)) continue;
+    if (await tryToClaim(network, port)) ports.push(port);
   }
+  return ports;
 }
 
-/** `listen` requires a handler, although no client knows the port yet. */
+/** Ends all claims that were made with this platform. */
+export async function releasePorts({ network }: Platform): Promise<void> {
+  const claims = claimsByNetwork.get(network) ?? [];
+  claimsByNetwork.delete(network);
+  await Promise.all(claims.map((claim) => claim.close()));
+}
+
+async function tryToClaim(network: Network, port: number): Promise<boolean> {
+  const listen = (port: number) =>
+    network.listen({ host: '127.0.0.1', port, keepsProcessAlive: false }, rejectConnection);
+  let claim: ListeningSocket | undefined;
+  try {
+    // The claim comes first, because the probe could disturb the start of the port's owner.
+    claim = await listen(port + 1);
+    const probe = await listen(port);
+    await probe.close();
+  } catch (error) {
+    await claim?.close();
+    // Windows reports EACCES for the ports that it has reserved.
+    if (['EADDRINUSE', 'EACCES'].includes(systemErrorCode(error) ?? '')) return false;
+    throw error;
+  }
+  claimsByNetwork.set(network, [...(claimsByNetwork.get(network) ?? []), claim]);
+  return true;
+}
+
+/** The network logs the error, closes the connection, and keeps listening. */
 function rejectConnection(): never {
   throw new Error('this port is only reserved');
 }

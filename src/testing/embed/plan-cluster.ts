@@ -20,7 +20,7 @@ import { merge } from '../../settings/merge';
 import { type Properties, withNodeId } from '../../settings/settings';
 import { NODE_ID_RANGE } from '../options/table';
 import { listPorts } from '../options/values';
-import { findFreePorts } from './free-ports';
+import { claimFreePorts } from './free-ports';
 import { MEMORY_DIR, type NodeOptions, type NodeSetup, type Source } from './node-setup';
 import { planTopics } from './plan-topics';
 
@@ -107,16 +107,15 @@ function parseFirstNodeId(settings: Properties, nodeCount: number): NodeId {
 
 /** Returns two ports for each node: the one for clients, and then the one for controllers. */
 async function choosePorts(
-  { network, random }: Platform,
+  platform: Platform,
   nodeCount: number,
   requestedPorts: readonly number[],
 ): Promise<number[]> {
   const clientPorts = expandPorts(requestedPorts, nodeCount);
-  const candidates = await findFreePorts(network, random, 2 * nodeCount);
-  const sparePorts = candidates.filter((port) => !clientPorts.includes(port));
+  const sparePorts = await claimFreePorts(platform, 2 * nodeCount, clientPorts);
   const takeSparePort = (): number => {
     const port = sparePorts.pop();
-    invariant(port !== undefined, 'each requested port displaces at most one spare port');
+    invariant(port !== undefined, 'a node needs at most two spare ports');
     return port;
   };
 

@@ -13,6 +13,7 @@ import type { ClientSecurity, TopicOptions } from '../types';
 import { JOURNAL_SIZE_SETTING, type WithHelpers, withHelpers } from '../with-helpers';
 import { createClientAccess, toClientSecurity } from './client-security';
 import { type ClusterOptions, EmbeddedCluster } from './embedded-cluster';
+import { releasePorts } from './free-ports';
 import { type NodeOptions, type NodeSetup, toTestOptions } from './node-setup';
 import { planNodes } from './plan-nodes';
 
@@ -53,14 +54,20 @@ export async function startInThisProcess<Broker extends BasicMembers>(
 ): Promise<Broker & WithHelpers> {
   const options = toTestOptions(brokerOptions);
   const platform = createPlatform(options);
-  const setups = await planNodes(options, platform);
-  const access = createClientAccess(options, setups[0], platform);
-  // Without a log, the warning about the memory limit would get lost.
-  const printsWarnings = options.logLevel === undefined;
-  const cluster = createCluster(setups, options, platform, { access, printsWarnings });
-  await startClusterNodes(cluster, options);
-  const members = createBasicMembers(cluster, options, access);
-  return withHelpers(cluster, options, addMembers(cluster, members));
+  try {
+    const setups = await planNodes(options, platform);
+    const access = createClientAccess(options, setups[0], platform);
+    // Without a log, the warning about the memory limit would get lost.
+    const printsWarnings = options.logLevel === undefined;
+    const cluster = createCluster(setups, options, platform, { access, printsWarnings });
+    await startClusterNodes(cluster, options);
+    const members = createBasicMembers(cluster, options, access);
+    return await withHelpers(cluster, options, addMembers(cluster, members));
+  } catch (error) {
+    // The start can fail before there is a cluster that would release its ports.
+    await releasePorts(platform);
+    throw error;
+  }
 }
 
 /**

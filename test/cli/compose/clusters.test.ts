@@ -1,10 +1,12 @@
 import { idOf, named, toSettings } from '../../../src/broker/plan/node-plan';
 import type { StartFlags } from '../../../src/cli/commands/start-options';
+import { nodeRandom } from '../../../src/platform/crypto/node-random';
 import { hostAndPort } from '../../../src/settings/listeners';
 import { ComposeFiles } from './files';
 
 const place = new ComposeFiles();
 afterAll(() => place.end());
+afterEach(() => jest.restoreAllMocks());
 
 async function plan(services: object, given: StartFlags = {}) {
   const clusters = await place.setups({ services }, { data: place.path('data'), ...given });
@@ -158,4 +160,16 @@ test('nodes whose only voter has no host are separate clusters', async () => {
       KAFKA_LISTENERS: 'PLAINTEXT://:9092,OUT://:9094,CONTROLLER://:9093',
     });
   expect(await plan({ a: node('a', 1), b: node('b', 2) })).toHaveLength(2);
+});
+
+test('two runs of a file get different ports, even with the same random numbers', async () => {
+  const planPorts = async () => {
+    let nextNumber = 0;
+    jest.spyOn(nodeRandom, 'below').mockImplementation((bound) => nextNumber++ % bound);
+    const services = { a: broker('a', 1), b: broker('b', 2) };
+    const setups = await place.setups({ services }, { port: '0' });
+    return setups.flat().flatMap(({ plan }) => plan.listeners.map(({ port }) => port));
+  };
+  const ports = [...(await planPorts()), ...(await planPorts())];
+  expect(ports).toEqual([...new Set(ports)]);
 });

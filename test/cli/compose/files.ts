@@ -5,12 +5,18 @@ import { toSettings } from '../../../src/broker/plan/node-plan';
 import { type StartFlags, toNodeOptions } from '../../../src/cli/commands/start-options';
 import { planComposeNodes, readComposeFile } from '../../../src/cli/start/compose';
 import { nodePlatform } from '../../../src/platform/node';
+import { releasePorts } from '../../../src/testing/embed/free-ports';
 import type { NodeSetup } from '../../../src/testing/embed/node-setup';
 import { Sandbox } from '../command';
 
 const platform = nodePlatform({ level: 'silent', keepsProcessAlive: false });
 
 export class ComposeFiles extends Sandbox {
+  override async end(): Promise<void> {
+    await releasePorts(platform);
+    await super.end();
+  }
+
   /** Returns the path. An object becomes JSON, which is valid YAML. */
   file(content: string | object, name = 'compose.yaml'): string {
     mkdirSync(dirname(this.path(name)), { recursive: true });

@@ -1,12 +1,11 @@
 import crypto from 'node:crypto';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
+import { freePort } from '../../../compat-tests/support/free-port';
 import { startBroker, startCluster } from '../../../src';
 import { deferred } from '../../../src/base/deferred';
 import { createClusterClient } from '../../../src/cli/shared/connect';
-import { nodePlatform } from '../../../src/platform/node';
 import { Metadata } from '../../../src/protocol/apis/metadata';
 import { StandardAuthorizer } from '../../../src/security/authorizer/authorizer';
-import { findFreePorts } from '../../../src/testing/embed/free-ports';
 import { type Acl, createAcls, deleteAcls, listAcls } from '../../../src/tools/admin/acls';
 import { deletePassword, listUsers, setPassword } from '../../../src/tools/admin/users';
 import { isOpen } from '../../cli/command';
@@ -163,8 +162,7 @@ test('a start drops the users and ACLs of an earlier start, but not the users of
 });
 
 test('a fixed port stays closed until the users can log in with SCRAM', async () => {
-  const { network, random } = nodePlatform({ keepsProcessAlive: false });
-  const [port = 0] = await findFreePorts(network, random, 1);
+  const port = await freePort();
   const { pbkdf2 } = crypto;
   const mayDerive = deferred();
   const derivation = jest.spyOn(crypto, 'pbkdf2').mockImplementation((...args) => {
