@@ -51,7 +51,8 @@ export class MemoryAccount {
   #allocatedBytes = 0;
   #unreplicatedBytes = 0;
   #unmeasuredBytes = 0;
-  #hasWarned = false;
+  /** An account shares this object with its children, so that they warn only once together. */
+  #warning = { isSent: false };
   #isClosed = false;
 
   constructor(private readonly options: MemoryAccountOptions) {}
@@ -82,14 +83,21 @@ export class MemoryAccount {
     this.#totals.usedBytes += bytes;
     this.#unmeasuredBytes += Math.abs(bytes);
     if (this.#unmeasuredBytes >= MEASURE_SHARE * this.limitBytes) this.#measure();
-    if (wasHalfFull && this.hasRoomFor(this.limitBytes / 2)) this.#hasWarned = false;
+    if (wasHalfFull && this.hasRoomFor(this.limitBytes / 2)) this.#warning.isSent = false;
   }
 
   /** Warns once, and again only after half of the memory has become free. */
   reportRejection(): void {
-    if (this.#hasWarned) return;
-    this.#hasWarned = true;
+    if (this.#warning.isSent) return;
+    this.#warning.isSent = true;
     this.options.warn(this.limitMessage);
+  }
+
+  /** Creates an account for bytes that must be given back earlier. The caller closes it. */
+  createChild(): MemoryAccount {
+    const child = new MemoryAccount({ warn: this.options.warn });
+    child.#warning = this.#warning;
+    return child;
   }
 
   /** Gives all bytes back to the other accounts. Later changes do not count. */

@@ -32,6 +32,8 @@ export const toOutcome = (call: Promise<unknown>) => call.then(() => 'passed', S
 export async function start(options: StartClusterOptions = {}) {
   const warnings = captureWarnings();
   const cluster = createCluster(runWorld(), options);
+  // The cluster is never stopped, and later test files of this worker share its memory limit.
+  cleanups.push(() => cluster.memory?.close());
   await cluster.start(options.topics ?? TOPICS);
   const access = { bootstrapServers: '', security: toClientSecurity(undefined) };
   const helpers = await withHelpers(cluster, options, access);

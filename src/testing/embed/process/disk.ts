@@ -12,18 +12,22 @@ export function createProcessDisk(disk: Disk, nodeProcess: VirtualProcess): Disk
   // A released lock stays in this set, because a second `unlock` has no effect.
   const locks = new Set<DiskLock>();
   const unsubscribeCallbacks = new Set<() => void>();
+  // The work of a killed node never ends, so it cannot give back the bytes that it has counted.
+  // Files outlive the process, and count in the account of `disk`.
+  const memory = disk.memory?.createChild();
   nodeProcess.addListener({
     onKill: () => {
       for (const file of files) file.close();
       for (const lock of locks) lock.unlock();
       for (const unsubscribe of unsubscribeCallbacks) unsubscribe();
+      memory?.close();
     },
   });
 
   return {
     descriptorLimit: disk.descriptorLimit,
     hasPageCache: disk.hasPageCache,
-    memory: disk.memory,
+    memory,
     syncDurations: disk.syncDurations,
     resolve: (path) => disk.resolve(path),
     onShortage: (relieve) => {
