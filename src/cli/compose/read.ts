@@ -48,8 +48,8 @@ interface ComposeOptions {
   readonly variableOverrides: Variables;
   /** Whether `--set` replaces the listeners of the file. */
   readonly hasListenersFlag: boolean;
-  /** Topics that override those of the file. */
-  readonly topics: readonly PlannedTopic[];
+  /** Applies the option `topics` to the topics that the file creates in one cluster. */
+  readonly mergeTopics: (fileTopics: readonly PlannedTopic[]) => PlannedTopic[];
 }
 
 /** Finds addresses such as `kafka:9092` in the variables and the command of a service. */
@@ -79,7 +79,7 @@ export async function readCompose(
 
   const [firstCluster, ...otherClusters] = groupIntoClusters(nodes).map((members) => {
     const fileTopics = collectTopics(members, nodes, serviceTopics);
-    return toCluster(members, dropDuplicateTopics([...options.topics, ...fileTopics]));
+    return toCluster(members, options.mergeTopics(dropDuplicateTopics(fileTopics)));
   });
   if (firstCluster === undefined) {
     throw createFileError(file, 'it has no Kafka service. Run `ottla start` without the file.');

@@ -68,8 +68,9 @@ export function readComposeFile(
 ): Promise<Compose> {
   const variableOverrides = options.env ? shellVariables : {};
   const hasListenersFlag = collectSettings(options).has('listeners');
-  const topics = planTopics(options.topics);
-  return readCompose(file, { shellVariables, variableOverrides, hasListenersFlag, topics }, log);
+  const mergeTopics = (topics: NodePlan['topics']) => planTopics(options.topics, topics);
+  const composeOptions = { shellVariables, variableOverrides, hasListenersFlag, mergeTopics };
+  return readCompose(file, composeOptions, log);
 }
 
 /**

@@ -70,7 +70,7 @@ function parseTopic(text: string): TopicOptions {
 /**
  * Returns the topics to create at startup. If a name occurs twice, the later fields win, even if
  * they are undefined. By default, a topic that exists stays as it is, so that the same options work
- * again with the same data directory. `topics` replace those of `fileTopics` with the same name.
+ * again with the same data directory. The fields of `topics` override those of `fileTopics`.
  */
 export function planTopics(
   topics: TopicList = [],
@@ -78,7 +78,8 @@ export function planTopics(
 ): PlannedTopic[] {
   const topicsByName = new Map<string, PlannedTopic>();
   for (const topic of parseTopics(topics)) {
-    const earlier = topicsByName.get(topic.topic);
+    const earlier =
+      topicsByName.get(topic.topic) ?? fileTopics.find((other) => other.topic === topic.topic);
     const settings = stringifySettings('topics', { ...earlier?.settings, ...topic.settings });
     topicsByName.set(topic.topic, {
       ifNotExists: true,

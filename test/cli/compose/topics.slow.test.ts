@@ -1,4 +1,9 @@
 import fs, { existsSync } from 'node:fs';
+import { planClusters } from '../../../src/cli/start/sources';
+import { nodePlatform } from '../../../src/platform/node';
+import { releasePorts } from '../../../src/testing/embed/free-ports';
+import { toTestOptions } from '../../../src/testing/embed/node-setup';
+import type { BrokerOptions } from '../../../src/testing/options/types';
 import { ComposeFiles, withKafka } from './files';
 
 const place = new ComposeFiles();
@@ -260,4 +265,39 @@ test("the broker's own command and hooks create topics, and --topics wins", asyn
 test('a note names other changes that ottla does not make', async () => {
   const { notes } = await readScript('CREATE --topic a; kafka-acls --add --topic a');
   expect(notes).toEqual(['service init: ottla does not run its kafka-acls.']);
+});
+
+describe('the option topics changes only the fields that it names', () => {
+  const variables = { KAFKA_CREATE_TOPICS: 'a:6:1:compact,b:6:1:compact,c:6:1:compact' };
+  const options = '--partitions 6 --config cleanup.policy=compact';
+  const init = { command: `sh -c 'for t in a b c; do ${CREATE} --topic $$t ${options}; done'` };
+  const broker = (name: string) => ({
+    image: 'confluentinc/cp-kafka',
+    environment: {
+      KAFKA_ZOOKEEPER_CONNECT: 'zk:2181',
+      KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://${name}:9092`,
+    },
+  });
+  const oneBroker = withKafka({}, { init });
+  const twoBrokers = { services: { kafka: broker('kafka'), other: broker('other'), init } };
+
+  test.each<[string, () => BrokerOptions]>([
+    ['a file with one broker', () => ({ file: place.file(oneBroker) })],
+    ['a file with two brokers', () => ({ file: place.file(twoBrokers) })],
+    ['a file and the option nodes', () => ({ file: place.file(oneBroker), nodes: 3 })],
+    ['variables', () => ({ env: true })],
+    ['variables and the option nodes', () => ({ env: true, nodes: 3 })],
+  ])('with %s', async (_, createSource) => {
+    const topics = ['a', 'b:2', { topic: 'c', settings: { 'segment.ms': 5 } }];
+    const nodeOptions = toTestOptions({ ...createSource(), topics, logLevel: 'silent' });
+    const platform = { ...nodePlatform(), variables };
+    const setups = await planClusters(nodeOptions, platform);
+    await releasePorts(platform);
+    const settings = { 'cleanup.policy': 'compact' };
+    expect(setups.flat().flatMap(({ plan }) => plan.topics)).toMatchObject([
+      { topic: 'a', partitions: 6, settings },
+      { topic: 'b', partitions: 2, settings },
+      { topic: 'c', partitions: 6, settings: { ...settings, 'segment.ms': '5' } },
+    ]);
+  });
 });
