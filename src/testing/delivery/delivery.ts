@@ -9,9 +9,10 @@ import { pluralize } from '../../base/pluralize';
 import { printWarning } from '../../platform/process/host-process';
 import type { TestCluster } from '../cluster';
 import { BOOLEAN, check, checkFields, integer, NAME, WAIT_OPTIONS } from '../helpers/arguments';
+import { describeGroupTopics } from '../helpers/group-topics';
 import type { GroupReader } from '../helpers/groups';
 import type { Group, JournalEntry, WaitOptions } from '../helpers/types';
-import { NotReadyError, TimeoutError, type Wait, waitFor } from '../helpers/wait';
+import { NotReadyError, onOwnLine, TimeoutError, type Wait, waitFor } from '../helpers/wait';
 import { findGroup, removeMember } from '../state/coordinated-groups';
 import type { Faults } from '../traffic/faults';
 import { DELIVERY_TIMEOUT_MS } from '../wait-timeout';
@@ -53,7 +54,7 @@ export class Delivery implements DeliveryCalls {
     private readonly faults: Faults,
   ) {
     this.#redeliveries = new Redeliveries(cluster, groups);
-    this.#redeliverHelper = new RedeliverHelper(cluster.traffic, groups, this.#redeliveries);
+    this.#redeliverHelper = new RedeliverHelper(cluster, groups, this.#redeliveries);
   }
 
   onReset(): void {
@@ -97,7 +98,8 @@ export class Delivery implements DeliveryCalls {
     const { timeout = this.helpers.waitTimeout } = options;
 
     const call = describeCall('waitForRequests', count);
-    const wait = { timeout, clock: this.cluster.platform.clock, call };
+    const explain = async () => describeGroupTopics(this.cluster).map(onOwnLine);
+    const wait = { timeout, clock: this.cluster.platform.clock, call, explain };
     return await waitFor(wait, () => {
       if (heldRequests.length >= count) return heldRequests.map((entry) => ({ ...entry }));
       const requests = pluralize(heldRequests.length, 'request');

@@ -17,6 +17,7 @@ import { getObserver } from '../../tools/observer/observer';
 import type { TestCluster } from '../cluster';
 import { findGroup } from '../state/coordinated-groups';
 import type { Faults } from '../traffic/faults';
+import { describeGroupTopics } from './group-topics';
 import type { Nodes } from './nodes';
 import { formatList, ignoreUnavailable } from './wait';
 
@@ -61,17 +62,19 @@ export class Diagnostics {
     for (const groupId of groupIds) {
       explanations.push(...(await this.explainGroup(groupId).catch(ignoreUnavailable)));
     }
-    return this.#format(groupIds, explanations, (all) =>
-      all.flatMap((one) => formatExplanation(one)),
-    );
+    return this.#format(groupIds, explanations, (all) => [
+      ...describeGroupTopics(this.cluster, groupIds),
+      ...all.flatMap((one) => formatExplanation(one)),
+    ]);
   }
 
   /** Returns the lines for any other wait. `groupIds` are explained even if they do not exist. */
   async diagnoseAll(groupIds: readonly string[]): Promise<string[]> {
     const explanations = await this.explainAll(groupIds).catch(ignoreUnavailable);
-    return this.#format(groupIds, explanations, (all) =>
-      summarizeExplanations(all, MAX_SHOWN_EXPLANATIONS),
-    );
+    return this.#format(groupIds, explanations, (all) => [
+      ...describeGroupTopics(this.cluster),
+      ...summarizeExplanations(all, MAX_SHOWN_EXPLANATIONS),
+    ]);
   }
 
   /** Returns a sentence with the topics of all writes in this test, including those that failed. */

@@ -3,6 +3,7 @@
  * must have finished all earlier work, and nothing else may write to its sinks.
  */
 import { ArgumentError } from '../../../base/argument-error';
+import { describeGroupTopics } from '../../helpers/group-topics';
 import type { Group } from '../../helpers/types';
 import { formatList, summarizeGroup } from '../../helpers/wait';
 import { detectClient } from './clients';
@@ -50,9 +51,9 @@ async function waitForEarlierInput(driver: CheckDriver): Promise<void> {
     return partitions.length > 0 && partitions.every(({ unread }) => unread === 0);
   });
   if (hasCaughtUp) return;
-  throw driver.createInconclusiveError(
-    `it has not committed its earlier input: ${summarizeGroup(driver.group)}`,
-  );
+  const reason = `it has not committed its earlier input: ${summarizeGroup(driver.group)}`;
+  const topicLines = describeGroupTopics(driver.environment.cluster, [driver.settings.group]);
+  throw driver.createInconclusiveError([reason, ...topicLines].join('\n'));
 }
 
 async function requireQuietOutputs(driver: CheckDriver): Promise<void> {

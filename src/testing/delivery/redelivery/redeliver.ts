@@ -4,10 +4,11 @@
  * `checkRedelivered` fails that test if nothing was redelivered.
  */
 import { OperatorError } from '../../../base/operator-error';
+import type { TestCluster } from '../../cluster';
+import { describeGroupTopics } from '../../helpers/group-topics';
 import type { GroupReader } from '../../helpers/groups';
 import type { Group } from '../../helpers/types';
 import { NotReadyError } from '../../helpers/wait';
-import type { Traffic } from '../../traffic/traffic';
 import { DELIVERY_TIMEOUT_MS } from '../../wait-timeout';
 import type { Redeliveries } from './redeliveries';
 
@@ -17,7 +18,7 @@ export class RedeliverHelper {
   readonly #countsAtCall = new Map<string, number>();
 
   constructor(
-    private readonly traffic: Traffic,
+    private readonly cluster: TestCluster,
     private readonly groups: GroupReader,
     private readonly redeliveries: Redeliveries,
   ) {}
@@ -95,7 +96,7 @@ export class RedeliverHelper {
   /** Kafka never rolls back what a share group has acknowledged or a transaction has committed. */
   #canRollBack({ groupId, type }: Group): boolean {
     if (type === 'share') return false;
-    const { journal } = this.traffic;
+    const { journal } = this.cluster.traffic;
     const filter = { api: 'TxnOffsetCommit', group: groupId } as const;
     return journal.find(filter).length === 0 && !journal.hasDropped(filter);
   }
@@ -104,10 +105,10 @@ export class RedeliverHelper {
   #requireRedelivery(groupId: string, countAtCall: number): void {
     if (this.redeliveries.countRedelivered(groupId) > countAtCall) return;
     this.redeliveries.disable(groupId);
-    throw new OperatorError(
+    const problem =
       `redeliver: no record was redelivered to ${groupId}. The group must read records in this ` +
-        'test, commit them, and keep running until they are redelivered.',
-    );
+      'test, commit them, and keep running until they are redelivered.';
+    throw new OperatorError([problem, ...describeGroupTopics(this.cluster, [groupId])].join('\n'));
   }
 }
 
