@@ -8,7 +8,7 @@ import os
 import re
 from contextlib import ExitStack, suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Generator, Iterator
+from typing import TYPE_CHECKING, Any, Generator, Iterable, Iterator
 
 import pytest
 
@@ -242,12 +242,25 @@ def kafka(kafka_session: Broker, _ottla_clean: None) -> Broker:
     return kafka_session
 
 
+def _find_setup_ids(request: pytest.FixtureRequest, names: Iterable[str]) -> Iterator[str]:
+    """A name can mean another fixture in each file. pytest has no public way to look it up."""
+    for name in names:
+        for fixturedef in reversed(request._arg2fixturedefs.get(name) or ()):
+            yield str(id(fixturedef))
+            # An overridden fixture runs only if the overriding one requests it.
+            if name not in fixturedef.argnames:
+                break
+
+
 @pytest.fixture
 def _ottla_clean(kafka_session: Broker, request: pytest.FixtureRequest) -> Iterator[None]:
     running = request.config.stash[_RUNNING]
-    running.start_test(request.fixturenames, "a fixture with function scope")
+    setup_ids = _find_setup_ids(request, request.fixturenames)
+    running.start_test(setup_ids, "a fixture with function scope")
     request.node.stash[_USES_KAFKA] = True
+    running.is_in_test = True
     yield
+    running.is_in_test = False
     running.end_test()
 
 
@@ -262,7 +275,7 @@ def _ottla_clean_first(request: pytest.FixtureRequest) -> None:
 def pytest_fixture_setup(
     fixturedef: Any, request: pytest.FixtureRequest
 ) -> Generator[None, Any, None]:
-    """Tells the broker which messages come from a fixture with a wider scope."""
+    """Gives a fixture with a wider scope a clean broker, and tells the broker when it runs."""
     running = request.config.stash.get(_RUNNING, None)
     is_wide = fixturedef.scope != "function" and fixturedef.argname != "kafka_session"
     uses_broker = is_wide and "kafka_session" in request.fixturenames
@@ -270,7 +283,10 @@ def pytest_fixture_setup(
     if running is None or not uses_broker or running.is_in_setup:
         yield
         return
-    running.start_setup(fixturedef.argname)
+    # A test with only `kafka_session` needs the messages of all its fixtures.
+    if "_ottla_clean" in request.fixturenames:
+        running.reset_before_setup(_find_setup_ids(request, fixturedef.argnames))
+    running.start_setup(str(id(fixturedef)))
     yield
     running.start_setup(None)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import inspect
 import os
 from contextlib import suppress
-from typing import Any, Mapping, Sequence
+from typing import Any, Iterable, Mapping
 
 from ._broker import Broker
 from ._errors import ArgumentError, FailedError
@@ -49,6 +49,7 @@ class RunnerBroker:
         self.options = options
         self.is_shared = bool(options.get("shared"))
         self.is_in_setup = False
+        self.is_in_test = False
         reset = options.get("reset_before_each")
         if reset is None:
             reset = not self.is_shared and options.get("data_dir") is None
@@ -66,13 +67,20 @@ class RunnerBroker:
         self._process = Process(encode_options(broker_options), flags)
         self.broker = Broker._from_process(self._process)
 
+    def reset_before_setup(self, outer_suites: Iterable[str]) -> None:
+        """A test that requests a setup while it runs must keep its messages."""
+        if self._resets and not self.is_in_test:
+            # pytest cannot handle an error here. The test repeats this call, and reports it.
+            with suppress(FailedError):
+                self.start_test(outer_suites, "each test")
+
     def start_setup(self, suite: str | None) -> None:
         """Marks the start of a setup that runs once for several tests. None marks its end."""
         self.is_in_setup = suite is not None
         if self._resets:
             self.broker._call("startSetup", suite=suite)
 
-    def start_test(self, suites: Sequence[str], hook: str) -> None:
+    def start_test(self, suites: Iterable[str], hook: str) -> None:
         """Raises FailedError, which recommends `hook`, if a setup in `suites` has produced."""
         if self._resets:
             self.broker._call("checkSetup", suites=list(suites), hook=hook)
