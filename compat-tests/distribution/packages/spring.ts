@@ -87,13 +87,23 @@ async function writeFreePorts(dir: string): Promise<void> {
   fs.writeFileSync(join(dir, CHECKS, 'FreePorts.java'), source);
 }
 
+function addIsolationTest(dir: string): void {
+  const file = 'IsolationTest.java';
+  fs.cpSync(join(__dirname, 'isolation', file), join(dir, 'src/test/java', file));
+  const launcher = dependency('org.junit.platform', 'junit-platform-launcher');
+  const pom = join(dir, 'pom.xml');
+  replaceIn(pom, '</dependencies>', `<dependency>${launcher}</dependency></dependencies>`);
+}
+
+/** Both share a run of Maven, because its start takes long. */
 const example: Case = {
-  name: 'the example for Spring Boot passes',
+  name: 'the example for Spring Boot passes, as do the tests of isolation in JUnit and Spring',
   run: () =>
     inProject(EXAMPLE, async ({ dir, runOrThrow }) => {
       await useBuiltJar(dir);
-      const { stdout } = await runOrThrow('mvn', [...BATCH, '-Dtest=BillingTest', 'test'], { env });
-      match(stdout, passed('3'));
+      addIsolationTest(dir);
+      const args = [...BATCH, '-Dtest=BillingTest,IsolationTest', 'test'];
+      match((await runOrThrow('mvn', args, { env })).stdout, passed('8'));
     }),
 };
 

@@ -57,11 +57,13 @@ final class OttlaExtension
 
     @Override
     public void beforeAll(ExtensionContext context) throws Exception {
-        var outerLease = existingLease(context);
-        // The broker could not tell the messages of a nested class's setup from those of a running test.
+        var outerLease = outerLease(context);
+        // A running test must keep its messages, and the broker could not tell them from those of this setup.
         if (outerLease != null && outerLease.lock.tryAcquire()) {
             try {
-                RunnerSupport.startSetup(outerLease.broker, context.getRequiredTestClass());
+                Class<?> testClass = context.getRequiredTestClass();
+                if (resetsBeforeEach(context)) RunnerSupport.resetAndStartSetup(outerLease.broker, testClass);
+                else RunnerSupport.startSetup(outerLease.broker, testClass);
             } finally {
                 outerLease.lock.release();
             }
@@ -95,9 +97,7 @@ final class OttlaExtension
     @Override
     public void afterAll(ExtensionContext context) {
         // Other tests of an outer class may still be running, so only the borrower checks.
-        if (context.getParent()
-                .map(parent -> parent.getStore(NAMESPACE).get(key(context)))
-                .isEmpty()) afterEach(context);
+        if (outerLease(context) == null) afterEach(context);
     }
 
     @Override
@@ -132,6 +132,11 @@ final class OttlaExtension
     /** A store also finds what the stores of the classes around it have. */
     private static Lease existingLease(ExtensionContext context) {
         return context.getStore(NAMESPACE).get(key(context), Lease.class);
+    }
+
+    /** Returns null unless a class around this one has borrowed a broker with the same options. */
+    private static Lease outerLease(ExtensionContext context) {
+        return context.getParent().orElseThrow().getStore(NAMESPACE).get(key(context), Lease.class);
     }
 
     private static Lease lease(ExtensionContext context) {

@@ -41,6 +41,14 @@ public final class RunnerSupport {
         broker.startSetup(listSuites(testClass).get(0));
     }
 
+    /** Like {@link #startSetup}, but first checks the setups of the outer classes and resets, as before a test. */
+    public static void resetAndStartSetup(Ottla broker, Class<?> testClass) {
+        var suites = listSuites(testClass);
+        broker.checkSetup(suites.subList(1, suites.size()));
+        TestLifecycle.beforeTest(broker, true);
+        startSetup(broker, testClass);
+    }
+
     /** Fails a test if the reset would remove messages that its class or an outer one has produced for all tests. */
     public static void checkSetup(Ottla broker, Class<?> testClass) {
         broker.checkSetup(listSuites(testClass));

@@ -1,5 +1,6 @@
 package dev.ottla.spring;
 
+import dev.ottla.RunnerSupport;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -52,8 +53,10 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
     /** Spring shares a context between classes whose customizers are equal. */
     private record Customizer(EmbeddedOttla options) implements ContextCustomizer {
         @Override
-        public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration unused) {
+        public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration test) {
             var broker = new TestBroker(options, context.getEnvironment()::resolvePlaceholders, context);
+            // If a nested class loads the context, its setup must not count as that of the outer class.
+            if (options.resetBeforeEach()) RunnerSupport.startSetup(broker.ottla, test.getTestClass());
             // The system properties may name the broker of another context. Properties of the test itself still win.
             var source = new MapPropertySource("ottla", broker.properties);
             context.getEnvironment()

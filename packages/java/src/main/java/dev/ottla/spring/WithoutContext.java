@@ -24,6 +24,8 @@ final class WithoutContext
     @Override
     public void beforeAll(ExtensionContext context) {
         broker(context).ifPresent(TestBroker::offerToKafkaCondition);
+        // The broker of an outermost class is new, and a reset would hide what its constructor has produced.
+        if (!ClassUtils.isInnerClass(context.getRequiredTestClass())) return;
         broker(context).ifPresent(broker -> broker.beforeClass(context.getRequiredTestClass()));
     }
 
