@@ -12,7 +12,6 @@ import type { Send } from '../tools/schemas/client';
 import type { LeftoverTopics } from './clients/leftover-topics';
 import type { LiveClients } from './clients/live-clients';
 import type { BrokerTime } from './state/broker-time';
-import type { PreferredLeaders } from './state/preferred-leaders';
 import type { Traffic } from './traffic/traffic';
 import type { ClusterNode } from './types';
 
@@ -30,8 +29,8 @@ export interface TestCluster {
   readonly clients: LiveClients;
   /** The topics that a reset could not delete, because a consumer was still reading them. */
   readonly leftoverTopics: LeftoverTopics;
-  /** The leaders that a reset elects. */
-  readonly preferredLeaders: PreferredLeaders;
+  /** By `toPartitionKey`, the order of the replicas before the first `moveLeader()`. */
+  readonly replicasBeforeMove: Map<string, readonly NodeId[]>;
   /** The metadata at startup, with the topics of the option `topics`. */
   readonly initialMetadata: SavedMetadata;
   /** All nodes, whether they are running or not. */

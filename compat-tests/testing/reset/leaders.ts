@@ -3,6 +3,7 @@
  * them back. It begins the next test with outdated metadata. The service copies `in` to `out`.
  */
 import { deepStrictEqual, notDeepStrictEqual, ok, rejects } from 'node:assert/strict';
+import { Kafka, logLevel } from 'kafkajs';
 import { type RunningCluster, startCluster } from '../../../src';
 import { Metadata } from '../../../src/protocol/apis';
 import { ask } from '../../../test/testing/embed/cluster-requests';
@@ -69,7 +70,43 @@ async function run(library: Library): Promise<void> {
   }
 }
 
-export const leaderSuites: OwnBrokersSuite[] = LIBRARIES.map((library) => ({
+/** kafkajs sends one request to each leader, and retries whole requests. */
+async function checkKafkajsBatches(): Promise<void> {
+  const cluster = await startCluster({ topics: ['out:6'] });
+  const producer = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING }).producer();
+  const values = [...'abcdefghijklmnopqrstuvwxyz'];
+  const messages = values.map((value) => ({ key: value, value }));
+  try {
+    await producer.connect();
+    for (const node of cluster.nodes) {
+      node.kill();
+      // This read waits for the new leaders.
+      await cluster.messages('out');
+      await producer.send({ topic: 'out', messages });
+      await cluster.reset();
+      await producer.send({ topic: 'out', messages });
+      const found = await cluster.messages('out', { as: 'string' });
+      deepStrictEqual(found.map(({ value }) => value).sort(), values);
+    }
+  } finally {
+    await producer.disconnect();
+    await cluster.stop();
+  }
+}
+
+const batchSuite: OwnBrokersSuite = {
+  name: 'reset-cluster',
+  broker: 'own',
+  missing: async () => undefined,
+  cases: [
+    {
+      name: 'kafkajs writes a batch with keys once after the leaders moved back',
+      run: checkKafkajsBatches,
+    },
+  ],
+};
+
+const serviceSuites: OwnBrokersSuite[] = LIBRARIES.map((library) => ({
   name: 'reset-cluster',
   broker: 'own',
   missing: () => missingLibrary(library),
@@ -82,3 +119,5 @@ export const leaderSuites: OwnBrokersSuite[] = LIBRARIES.map((library) => ({
     },
   ],
 }));
+
+export const leaderSuites = [...serviceSuites, batchSuite];

@@ -26,7 +26,6 @@ import { LeftoverTopics } from '../clients/leftover-topics';
 import { LiveClients } from '../clients/live-clients';
 import type { SavedMetadata, TestCluster } from '../cluster';
 import { BrokerTime } from '../state/broker-time';
-import { PreferredLeaders } from '../state/preferred-leaders';
 import { Traffic } from '../traffic/traffic';
 import { ClusterMemory } from './cluster-memory';
 import { ControlledShutdowns } from './controlled-shutdowns';
@@ -61,7 +60,7 @@ export class EmbeddedCluster implements TestCluster {
   readonly time: BrokerTime;
   readonly clients: LiveClients;
   readonly leftoverTopics = new LeftoverTopics(() => this.runningBrokers);
-  readonly preferredLeaders = new PreferredLeaders();
+  readonly replicasBeforeMove = new Map<string, readonly NodeId[]>();
   // The control server and the helpers set these two hooks, as they are created later.
   callControlMethod: TestCluster['callControlMethod'];
   afterRestart: TestCluster['afterRestart'];
@@ -99,11 +98,6 @@ export class EmbeddedCluster implements TestCluster {
       traffic: this.traffic,
       beforeOutage: (nodeId) => this.clients.beforeOutage(nodeId),
       beforeClients: async (node) => {
-        if (hasHelpers && setups.length > 1) {
-          node.quorum.metadata.subscribe((_, delta) =>
-            this.preferredLeaders.onMetadataUpdate(delta),
-          );
-        }
         // After a restart, a node finds the users and ACLs in the metadata log.
         const isFirstStart = this.#initialMetadata === undefined;
         if (isFirstStart) await initialAccess?.applyTo(node);

@@ -13,6 +13,7 @@ import { coordinatorTopic } from '../../server/handlers/topics/auto-topic-creati
 import { toPartitionName } from '../../tools/admin/cluster-client';
 import { electLeader } from '../../tools/admin/partitions';
 import type { TestCluster } from '../cluster';
+import { toPartitionKey } from '../state/broker-time';
 import type { Faults } from '../traffic/faults';
 import { type Nodes, RESPONSE_TIMEOUT_MS } from './nodes';
 import type { MoveOptions } from './types';
@@ -143,6 +144,12 @@ export class LeaderMoves {
     { replicas }: PartitionState,
     targetId: NodeId,
   ): Promise<void> {
+    // The election puts the target first in the list of replicas, and a reset has to undo that.
+    const { replicasBeforeMove } = this.cluster;
+    const { topic, partition } = topicPartition;
+    const key = toPartitionKey({ topicId: this.nodes.getTopic(topic).id, partition });
+    if (!replicasBeforeMove.has(key)) replicasBeforeMove.set(key, replicas);
+
     await this.nodes.attempt((client) =>
       electLeader(client, { ...topicPartition, replicas }, targetId),
     );

@@ -1,6 +1,8 @@
 /** What `reset` and `restore` do to the leaders of partitions. */
 import { OFFSETS_TOPIC } from '../../../src/base/ids';
-import { AlterPartitionReassignments } from '../../../src/protocol/apis';
+import { AlterPartitionReassignments, Produce } from '../../../src/protocol/apis';
+import { Errors } from '../../../src/protocol/errors';
+import { buildBatch } from '../../../src/protocol/records/builder';
 import { PLUMBING } from '../../../src/testing/plumbing';
 import { commitOffsets } from '../../../src/tools/admin/offsets';
 import type { SimulatedBroker } from '../idle/simulated-broker';
@@ -82,23 +84,38 @@ test('a restore elects the preferred leaders of its snapshot, and the next file 
   expect(leadersOf(broker)).toEqual(initialLeaders);
 });
 
-test('a node leads its share of a topic that was created during its outage', async () => {
+test('a created topic keeps a reassignment to other nodes, even after moveLeader', async () => {
   const broker = await startTwoNodes();
-  broker.cluster.node(2).kill();
-  await waitUntilNode1LeadsAll(broker);
-  await broker.cluster.createTopics(['created:2']);
+  await broker.cluster.createTopics(['created']);
+  await broker.moveLeader('created');
+  await reassign(broker, 'created', [2]);
   await broker.reset();
-  expect(leadersOf(broker, 'created')).toEqual(Array(2).fill([1, 2]));
+  expect(partitionsOf(broker, 'created')[0]).toMatchObject([{ leader: 2, replicas: [2] }]);
 });
 
-test('a created topic keeps the replicas of a reassignment, but not a mere change of their order', async () => {
+test('a Produce of KafkaJS fails as a whole only if a reset has moved the partition', async () => {
   const broker = await startTwoNodes();
-  await broker.cluster.createTopics([{ topic: 'created', replicationFactor: 1 }]);
-  for (const replicas of [[1], [2, 1], [1, 2]]) {
-    await reassign(broker, 'created', replicas);
-    await broker.reset();
-  }
-  expect(partitionsOf(broker, 'created')[0]).toMatchObject([{ leader: 2, replicas: [2, 1] }]);
+  const produce = async (nodeId: number, indexes: number[], version = 7) => {
+    const records = buildBatch([{ timestamp: broker.clock.wallMs(), key: 'k', value: 'v' }]);
+    const topicData = [{ name: 't', partitionData: indexes.map((index) => ({ index, records })) }];
+    const request = { acks: -1, timeoutMs: 60_000, topicData };
+    const channel = await broker.connect('shop', broker.cluster.node(nodeId).port);
+    const { responses } = await channel.request(Produce, version, request);
+    return responses[0]?.partitionResponses.map(({ errorCode }) => errorCode);
+  };
+  const { NONE, NOT_LEADER_OR_FOLLOWER: NOT_LEADER } = Errors;
+
+  const formerLeader = await broker.moveLeader('t', 0);
+  await broker.reset();
+  expect(await produce(formerLeader, [0, 1])).toEqual([NOT_LEADER, NOT_LEADER]);
+  expect(await produce(formerLeader, [1])).toEqual([NONE]);
+  expect(await contents(broker)).toEqual(['0:v']);
+  expect(await produce(formerLeader, [0, 1], 9)).toEqual([NOT_LEADER, NONE]);
+
+  // A test that moves the leader itself must see what Kafka does.
+  await broker.moveLeader('t', 0);
+  await broker.moveLeader('t', 0);
+  expect(await produce(formerLeader, [0, 1])).toEqual([NOT_LEADER, NONE]);
 });
 
 test('the error of a move on a single broker does not reach the next test', async () => {

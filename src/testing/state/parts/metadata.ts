@@ -2,7 +2,7 @@
  * The part of the state that is in the metadata: topics, settings, features, quotas, ACLs, users
  * and tokens. The registrations of brokers and the leaders of system topics are not restored.
  */
-import { isSystemTopic, type Offset, type Uuid } from '../../../base/ids';
+import { isSystemTopic, type NodeId, type Offset, type Uuid } from '../../../base/ids';
 import { invariant } from '../../../base/invariant';
 import type { QuorumController } from '../../../controller/controller';
 import { partitionChangeRecord } from '../../../controller/partitions/partition-change';
@@ -20,10 +20,11 @@ import {
   tokenRecord,
 } from '../../../metadata/records/conversion';
 import { type MetadataRecord, metadataRecord } from '../../../metadata/records/metadata-record';
+import { OutdatedProducers } from '../../clients/outdated-producers';
 import type { SavedMetadata, TestCluster } from '../../cluster';
+import { toPartitionKey } from '../broker-time';
 import { findReadersByTopic } from '../coordinated-groups';
 import type { StatePart, TopicFilter } from '../part';
-import { sortReplicas } from '../preferred-leaders';
 import type { Blocker, RunningNodes } from '../running-nodes';
 
 type Entries<Value> = ReadonlyMap<string, Value> | ShardedMap<Value>;
@@ -50,6 +51,7 @@ const DISABLED_FEATURE_LEVEL = 0;
 
 /** Restores the metadata by letting the controller write records that undo the changes. */
 export class MetadataPart implements StatePart<SavedMetadata> {
+  readonly #outdatedProducers = new OutdatedProducers();
   readonly initial: SavedMetadata;
 
   constructor(
@@ -92,7 +94,7 @@ export class MetadataPart implements StatePart<SavedMetadata> {
       ...buildQuotaRecords(image, saved.image),
       ...buildSecurityRecords(image, saved.image),
     ]);
-    await this.nodes.waitUntilReady(() => this.#tryToRestoreLeaders(saved));
+    await this.#restoreLeaders(saved);
   }
 
   restore(): void {
@@ -133,6 +135,18 @@ export class MetadataPart implements StatePart<SavedMetadata> {
     return { topics: [...topicsByName.values()], leftoverReaders };
   }
 
+  async #restoreLeaders(saved: SavedMetadata): Promise<void> {
+    const movedPartitions = [...this.#findMovedPartitions(this.nodes.image, saved)];
+    if (movedPartitions.length === 0) return;
+    await this.nodes.waitUntilReady(() => this.#tryToRestoreLeaders(saved));
+
+    for (const { topic, index, key } of movedPartitions) {
+      const partition = this.nodes.image.topicById(topic.id)?.partitions.get(index);
+      if (partition) this.#outdatedProducers.leaderEpochs.set(key, partition.leaderEpoch);
+    }
+    this.cluster.traffic.addStage(this.#outdatedProducers);
+  }
+
   /** A restarted node can lead only when it is in sync again, so this may take several calls. */
   #tryToRestoreLeaders(saved: SavedMetadata): Blocker {
     const [firstMoved] = this.#findMovedPartitions(this.nodes.image, saved);
@@ -155,12 +169,14 @@ export class MetadataPart implements StatePart<SavedMetadata> {
     for (const topic of listUserTopics(image)) {
       const savedPartitions = saved.image.topicById(topic.id)?.partitions;
       for (const [index, current] of topic.partitions.entries()) {
-        const savedReplicas = savedPartitions?.get(index)?.replicas ?? [];
-        const replicas = isSame(sortReplicas(savedReplicas), sortReplicas(current.replicas))
-          ? savedReplicas
-          : this.cluster.preferredLeaders.getOrder(topic.id, index, current.replicas);
+        const key = toPartitionKey({ topicId: topic.id, partition: index });
+        const savedOrder =
+          savedPartitions?.get(index)?.replicas ?? this.cluster.replicasBeforeMove.get(key) ?? [];
+        // A reassignment to other nodes can outlast a reset, and has its own preferred leader.
+        const hasSameNodes = formatReplicas(savedOrder) === formatReplicas(current.replicas);
+        const replicas = hasSameNodes ? savedOrder : current.replicas;
         const hasMoved = current.leader !== replicas[0] || !isSame(current.replicas, replicas);
-        if (hasMoved) yield { topic, index, replicas };
+        if (hasMoved) yield { topic, index, key, replicas };
       }
     }
   }
@@ -227,10 +243,11 @@ function buildDeletionRecords(current: MetadataImage, topics: readonly Topic[]):
 
 /** Returns a string such as `1,2 2,3`, which does not depend on the order of the replicas. */
 function formatAssignment({ partitions }: Topic): string {
-  const replicaLists = Array.from(partitions.entries(), ([, { replicas }]) =>
-    sortReplicas(replicas),
-  );
-  return replicaLists.map((replicas) => replicas.join(',')).join(' ');
+  return Array.from(partitions.entries(), ([, { replicas }]) => formatReplicas(replicas)).join(' ');
+}
+
+function formatReplicas(replicas: readonly NodeId[]): string {
+  return [...replicas].sort((a, b) => a - b).join(',');
 }
 
 function* buildFeatureRecords(
