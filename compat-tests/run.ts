@@ -39,6 +39,7 @@ const LOADERS: Readonly<Record<string, () => AnySuite | readonly AnySuite[]>> = 
   idle: () => require('./testing/idle/suite').suite,
   image: () => require('./distribution/image/suite').suites,
   install: () => require('./distribution/install/suite').suites,
+  isolation: () => require('./testing/isolation/suite').suites,
   java: () => require('./clients/java/suite').suite,
   'kafka-log-dirs': () => require('./apache-kafka/kafka-log-dirs/suite').suites,
   'kafka-log-dirs-and-back': () => require('./apache-kafka/kafka-log-dirs/suite').suites,
@@ -104,9 +105,9 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
                 registry-avro and damaged-batches: tries that many times as many seeds
   --runs        guarantees: runs each test N times, with all its setups in turn; 6 covers all;
                 clients: runs each test N times, with ottla's default timeouts;
-                sinks: runs each check N times
+                sinks: runs each check N times; isolation: runs N seeds in each test runner
   --seed        guarantees and moving-clusters: chooses the setups; damaged-batches: chooses the
-                batches; by default a random number
+                batches; isolation: the first seed; by default a random number
   --sample      runs only a sample of each large matrix, chosen by this seed; also sets --seed
   --set         a setting for the brokers that run as the command, for example
                 ottla.zero.copy.min.bytes=1

@@ -213,15 +213,17 @@ const PAGES_WITH_EXAMPLES = [
   'docs/reference/test-helpers.md',
 ];
 
-/** A page's first JavaScript block is a file with one test. The others are bodies of tests. */
+/** A page's first JavaScript block is a file with one test. Each other one adds a test. */
 function createPageCase(path: string): Case {
   return {
     name: `the examples in ${path} work`,
     run: () =>
       inExamples(async (dir) => {
         const [file, ...bodies] = readCodeBlocks(path, 'js');
-        const tests = bodies.map(
-          (body, index) => `test('example ${index + 2}', async () => {\n${body}});`,
+        const tests = bodies.map((body, index) =>
+          body.startsWith('describe(')
+            ? body
+            : `test('example ${index + 2}', async () => {\n${body}});`,
         );
         writeFileSync(join(dir, 'jest', 'page.test.js'), [file, ...tests].join('\n'));
         const script = { script: 'jest', args: ['--testTimeout=60000', 'page'] };

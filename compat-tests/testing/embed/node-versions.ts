@@ -10,7 +10,8 @@ import { runOrThrow } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
 import { inProject, ROOT } from './project';
 
-const VERSIONS = [20, 22, 24, 25, 26];
+export const NEWEST_NODE = 26;
+const VERSIONS = [20, 22, 24, 25, NEWEST_NODE];
 
 /** These tests fail if ottla falls back to a slower way. */
 const FAST_PATHS = [
@@ -41,7 +42,7 @@ export const suites: readonly OwnBrokersSuite[] = VERSIONS.map((version) => ({
       name: `Node ${version} takes each fast path`,
       matrix: 'fast paths',
       // The slow tests cover the running version, and the newest is the most likely to differ.
-      isLong: version !== VERSIONS.at(-1),
+      isLong: version !== NEWEST_NODE,
       run: async () => {
         const jest = [require.resolve('jest/bin/jest'), '--runInBand', '--runTestsByPath'];
         await runOrThrow(nodeProgram(version), [...jest, ...FAST_PATHS], { cwd: ROOT });

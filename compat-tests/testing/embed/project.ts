@@ -78,30 +78,40 @@ async function pack(): Promise<string> {
 }
 
 /**
- * Calls `use` with a temporary copy of a project, in which ottla is installed. The project can load
- * only ottla's dependencies, the `TOOLS`, and the `packages`, which map names to directories.
+ * Returns a temporary copy of a project, in which ottla is installed. The project can load only
+ * ottla's dependencies, the `TOOLS`, and the `packages`, which map names to directories.
  */
+export async function createCopyOf(
+  project: string,
+  packages: ReadonlyMap<string, string>,
+): Promise<string> {
+  const archive = await packedPackage();
+  const dir = mkdtempSync(join(tmpdir(), 'ottla-embed-'));
+  const modules = join(dir, 'node_modules');
+  cpSync(project, dir, {
+    recursive: true,
+    filter: (path) => basename(path) !== 'node_modules',
+  });
+  const ottla = join(modules, 'ottla');
+  mkdirSync(ottla, { recursive: true });
+  await runOrThrow('tar', ['-xzf', archive, '--strip-components=1', '-C', ottla]);
+  linkCommands(modules, 'ottla');
+  const names = [...Object.keys(manifestIn(ROOT).dependencies), ...TOOLS, ...packages.keys()];
+  for (const name of new Set(names)) {
+    link(packages.get(name) ?? join(ROOT, 'node_modules', name), join(modules, name));
+    linkCommands(modules, name);
+  }
+  return dir;
+}
+
+/** Calls `use` with the result of `createCopyOf`, and then deletes that directory. */
 export async function inCopyOf<T>(
   project: string,
   packages: ReadonlyMap<string, string>,
   use: (dir: string) => Promise<T>,
 ): Promise<T> {
-  const dir = mkdtempSync(join(tmpdir(), 'ottla-embed-'));
-  const modules = join(dir, 'node_modules');
+  const dir = await createCopyOf(project, packages);
   try {
-    cpSync(project, dir, {
-      recursive: true,
-      filter: (path) => basename(path) !== 'node_modules',
-    });
-    const ottla = join(modules, 'ottla');
-    mkdirSync(ottla, { recursive: true });
-    await runOrThrow('tar', ['-xzf', await packedPackage(), '--strip-components=1', '-C', ottla]);
-    linkCommands(modules, 'ottla');
-    const names = [...Object.keys(manifestIn(ROOT).dependencies), ...TOOLS, ...packages.keys()];
-    for (const name of new Set(names)) {
-      link(packages.get(name) ?? join(ROOT, 'node_modules', name), join(modules, name));
-      linkCommands(modules, name);
-    }
     return await use(dir);
   } finally {
     rmSync(dir, { recursive: true, force: true });

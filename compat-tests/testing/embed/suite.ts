@@ -2,12 +2,13 @@
  * Tests the package in small projects with Vitest and Jest, and tests its types. `node-versions.ts`
  * does the same with node:test.
  */
-import { deepEqual, equal, match, ok, rejects } from 'node:assert';
+import { deepEqual, equal, match, rejects } from 'node:assert';
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run, runOrThrow } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
 import { inCopyOf, inProject, packedPackage, QUIET_ENV, ROOT } from './project';
+import { checkVerdicts } from './verdicts';
 
 const TSC = join('node_modules', 'typescript', 'bin', 'tsc');
 const STRICT = ['--noEmit', '--strict', '--target', 'es2022', '--types', 'node'];
@@ -32,17 +33,11 @@ const RESOLUTIONS = [
   ['node10', 'commonjs'],
 ] as const;
 
-interface TestResult {
-  readonly title: string;
-  readonly status: string;
-  readonly failureMessages: readonly string[];
-}
-
 /** The arguments of Node.js that run the project `hooks`, and its number of tests. */
 const HOOK_RUNS = [
-  ['Jest', ['node_modules/jest/bin/jest.js', '--json', '--runInBand'], 24],
-  ['Vitest', ['node_modules/vitest/vitest.mjs', 'run', '--reporter=json'], 27],
-  ['node:test', ['--test', '--test-reporter=./reporter.mjs', 'node.test.mjs', 'node.test.cjs'], 27],
+  ['Jest', ['node_modules/jest/bin/jest.js', '--json', '--runInBand'], 27],
+  ['Vitest', ['node_modules/vitest/vitest.mjs', 'run', '--reporter=json'], 30],
+  ['node:test', ['--test', '--test-reporter=./reporter.mjs', 'node.test.mjs', 'node.test.cjs'], 30],
 ] as const;
 
 export const suite: OwnBrokersSuite = {
@@ -174,21 +169,6 @@ function checkMatchers(runner: 'jest' | 'vitest', preset: string): Promise<void>
     const output = await run(`node_modules/.bin/${runner}`, args, { cwd, env });
     checkVerdicts(output, preset === 'with' ? 12 : 8);
   });
-}
-
-/** A test in the report must fail if its name ends with the text of an error, and only then. */
-function checkVerdicts(
-  { stdout, stderr }: { stdout: string; stderr: string },
-  count: number,
-): void {
-  const files: { assertionResults: TestResult[] }[] = JSON.parse(stdout).testResults;
-  const results = files.flatMap(({ assertionResults }) => assertionResults);
-  equal(results.length, count, stdout + stderr);
-  for (const { title, status, failureMessages } of results) {
-    const [, error] = title.split(' fails with ');
-    equal(status === 'failed', error !== undefined, `${title}: ${failureMessages}`);
-    if (error !== undefined) ok(failureMessages.join().includes(error), failureMessages.join());
-  }
 }
 
 /** Runs three test files that each write a message, on two workers. Counts workers and brokers. */

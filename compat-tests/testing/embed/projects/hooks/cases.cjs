@@ -15,14 +15,21 @@ module.exports = (broker, runner) => {
   const produce = async () => void (await broker.produce('orders', [{ value: 'tea' }]));
   const hasMessages = async (count) => equal((await broker.messages('orders')).length, count);
   const startsClean = (name) => test(name, () => hasMessages(0).then(produce));
+  const startSetup = async () => {
+    if (runner.isNodeTest) await broker.reset();
+    await hasMessages(0);
+  };
 
   describe('a setup that produces', () => {
     beforeAll(produce);
     test(`its first test ${SETUP_ERROR}`, () => {});
-    describe('nested', () => {
-      beforeAll(() => {});
-      test(`its nested test ${SETUP_ERROR}`, () => {});
+    describe('nested', () => test(`its nested test ${SETUP_ERROR}`, () => {}));
+    describe('nested with a setup that resets', () => {
+      beforeAll(() => broker.reset());
+      // Vitest fails the suite instead, and skips its tests.
+      test(`its test ${runner.isVitest ? 'is skipped' : SETUP_ERROR}`, () => ok(false));
     });
+    test(`its test after that reset ${SETUP_ERROR}`, () => {});
   });
   describe('hooks that run after a test or for each', () => {
     beforeAll(() => {});
@@ -35,7 +42,7 @@ module.exports = (broker, runner) => {
   // node:test cannot tell `after` from the `before` of a suite that follows at once.
   if (runner.isNodeTest) startsClean('a test after a teardown that has produced');
   describe('a setup after a teardown that has produced', () => {
-    beforeAll(() => {});
+    beforeAll(startSetup);
     startsClean('is not blamed for it');
   });
   describe('a later setup that produces', () => {
@@ -45,12 +52,18 @@ module.exports = (broker, runner) => {
   describe('a setup with a snapshot', () => {
     let snapshot;
     beforeAll(async () => {
-      await broker.reset();
+      await startSetup();
       await produce();
       snapshot = await broker.snapshot();
     });
     beforeEach(() => broker.restore(snapshot));
     test('finds the restored message', () => hasMessages(1));
+    describe('an inner setup with two hooks', () => {
+      beforeAll(() => startSetup().then(() => broker.restore(snapshot)));
+      // biome-ignore lint/suspicious/noDuplicateTestHooks: No reset may come between the two.
+      beforeAll(() => hasMessages(1));
+      test('has one reset, before the first hook', () => {});
+    });
   });
   describe('a setup with a reset', () => {
     beforeAll(() => produce().then(() => broker.reset()));

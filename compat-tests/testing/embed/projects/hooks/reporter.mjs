@@ -4,12 +4,10 @@ export default async function* report(events) {
   for await (const { type, data } of events) {
     if (!['test:pass', 'test:fail'].includes(type) || data.details.type === 'suite') continue;
     const { error } = data.details;
-    const failureMessages = error ? [String(error), error.cause?.message] : [];
-    assertionResults.push({
-      title: data.name,
-      status: error ? 'failed' : 'passed',
-      failureMessages,
-    });
+    const failureMessages = error ? [`${error}: ${error.cause?.message}`] : [];
+    const statusWithoutError = data.skip ? 'skipped' : 'passed';
+    const status = error ? 'failed' : statusWithoutError;
+    assertionResults.push({ title: data.name, status, failureMessages });
   }
   yield JSON.stringify({ testResults: [{ assertionResults }] });
 }

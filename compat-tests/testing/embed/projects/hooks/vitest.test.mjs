@@ -10,7 +10,8 @@ const concurrently = (suite, tests) =>
       test(name, run, name.includes('hangs') ? 100 : undefined);
     }
   });
-const { produce, hasMessages, SETUP_ERROR } = defineCases(broker, { ...vitest, concurrently });
+const runner = { ...vitest, concurrently, isVitest: true };
+const { produce, hasMessages, SETUP_ERROR } = defineCases(broker, runner);
 
 test('the setup files of the user find the address', () => {
   expect(globalThis.addressAtSetup).toBe(broker.bootstrapServers);
