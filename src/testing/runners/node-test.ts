@@ -74,7 +74,7 @@ function addPrepareHooks(preparer: TestPreparer): void {
   const endTest = async (context: TestContext): Promise<void> => {
     preparer.afterTest(describeTest(context));
     currentSetupId = randomUUID();
-    await preparer.beforeSuite(currentSetupId);
+    await preparer.startSetup(currentSetupId);
   };
 
   beforeEach((hookContext) => {

@@ -103,8 +103,19 @@ export class TestPreparer {
     this.#resetOptions = chooseReset(options);
   }
 
-  /** Call it before the `beforeAll` hooks of a suite, with an id that is unique in the file. */
-  async beforeSuite(suite: string): Promise<void> {
+  /**
+   * Prepares the broker for the setup hooks of an inner suite as `beforeTest` does for a test, and
+   * rejects in the same case. The id `suite` must be unique in the file.
+   */
+  async beforeSuite(suite: string, outerSuites: readonly string[]): Promise<void> {
+    if (this.#resetOptions === undefined || !this.#runningTests.isEmpty) return;
+    // Jest runs the suite's hooks even if the check fails.
+    await this.#checkSetup(outerSuites).finally(() => this.#prepare());
+    await this.startSetup(suite);
+  }
+
+  /** Attributes the following calls of `produce()` to the setup of a suite. */
+  async startSetup(suite: string): Promise<void> {
     // The broker could not tell the messages of the hooks from those of a running test.
     if (this.#resetOptions === undefined || !this.#runningTests.isEmpty) return;
     const broker = await this.broker;

@@ -62,7 +62,7 @@ function addHooks(node: JestSuite | JestTest): void {
     return;
   }
   const userHook = node.hooks.find(({ type }) => type === 'beforeAll');
-  const fn = () => preparer.beforeSuite(toSuiteId(node));
+  const fn = () => preparer.beforeSuite(toSuiteId(node), listSuiteIds(node.parent));
   if (userHook !== undefined) node.hooks.unshift({ ...userHook, fn, timeout: RESET_TIMEOUT_MS });
   for (const child of node.children) addHooks(child);
 }

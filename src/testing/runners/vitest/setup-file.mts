@@ -2,7 +2,7 @@
  * The plugin runs this before each test file, and so before Vitest loads the application. It
  * provides the broker, and registers the hooks that prepare it and check each test for mistakes.
  */
-import type { RunnerTestCase, RunnerTestSuite } from 'vitest';
+import type { RunnerTestCase, RunnerTestSuite, TestContext } from 'vitest';
 import * as vitest from 'vitest';
 import type { RemoteBroker } from '../../../index.js';
 import { connect } from '../../control/client.js';
@@ -13,6 +13,8 @@ import { provideBroker } from '../worker-brokers.js';
 import { addMatchers } from './matchers.mjs';
 
 type GetHooks = typeof import('vitest/suite').getHooks;
+/** Vitest has these hooks since 4.1. They start before `beforeAll` and `beforeEach`. */
+type Hooks = ReturnType<GetHooks> & { aroundAll?: unknown[]; aroundEach?: unknown[] };
 
 const { afterAll, afterEach, beforeAll, inject } = vitest;
 
@@ -30,10 +32,9 @@ beforeAll(async function () {
   const file: RunnerTestSuite = arguments[arguments.length - 1];
   const getHooks = await loadGetHooks();
   // A hook of `beforeEach()` would run only after the automatic fixtures, and erase their messages.
-  getHooks(file).beforeEach.unshift(({ task }) => {
-    checks.beforeEach(describeTest(task));
-    return preparer.beforeTest(describeTest(task), listSuiteIds(task.suite));
-  });
+  const hooks: Hooks = getHooks(file);
+  if (hooks.aroundEach === undefined) hooks.beforeEach.unshift(startTest);
+  else hooks.aroundEach.unshift(toAroundHook(startTest));
   addSuiteHooks(file, getHooks);
 });
 afterEach(({ task }) => checks.afterEach(describeTest(task)), RESET_TIMEOUT_MS);
@@ -43,14 +44,25 @@ afterAll(() => checks.afterAll(), RESET_TIMEOUT_MS);
 function addSuiteHooks(parent: RunnerTestSuite, getHooks: GetHooks): void {
   for (const suite of parent.tasks) {
     if (suite.type !== 'suite') continue;
-    const hooks = getHooks(suite).beforeAll;
-    if (hooks.length > 0) hooks.unshift(() => startSuite(suite));
+    const hooks: Hooks = getHooks(suite);
+    if (hooks.aroundAll?.length) hooks.aroundAll.unshift(toAroundHook(() => startSuite(suite)));
+    else if (hooks.beforeAll.length > 0) hooks.beforeAll.unshift(() => startSuite(suite));
     addSuiteHooks(suite, getHooks);
   }
 }
 
+function toAroundHook(prepare: (context: TestContext) => Promise<void>) {
+  const hook = (run: () => Promise<void>, context: TestContext) => prepare(context).then(run);
+  return Object.assign(hook, { [Symbol.for('VITEST_AROUND_TIMEOUT')]: RESET_TIMEOUT_MS });
+}
+
+function startTest({ task }: TestContext): Promise<void> {
+  checks.beforeEach(describeTest(task));
+  return preparer.beforeTest(describeTest(task), listSuiteIds(task.suite));
+}
+
 function startSuite(suite: RunnerTestSuite): Promise<void> {
-  if (!suite.concurrent) return preparer.beforeSuite(suite.id);
+  if (!suite.concurrent) return preparer.beforeSuite(suite.id, listSuiteIds(suite.suite));
   // The setups of concurrent suites overlap with tests, so such a suite counts as one test.
   return preparer.beforeTest(describeTest(suite), listSuiteIds(suite.suite));
 }
