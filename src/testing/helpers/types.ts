@@ -185,7 +185,7 @@ export interface HelperCalls {
   startSetup(suite?: string): Promise<void>;
   /**
    * Rejects if the setup of one of `suites` has called `produce()`, and no `snapshot()` or
-   * `reset()` in a setup has followed. The error recommends `hook`, such as `beforeEach`.
+   * `reset()` in that setup has followed. The error recommends `hook`, such as `beforeEach`.
    */
   checkSetup(suites: readonly string[], hook: string): Promise<void>;
   /**
