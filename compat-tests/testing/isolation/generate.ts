@@ -71,24 +71,26 @@ export class ProjectGenerator {
   }
 
   createProject(): Project {
-    const files = this.#repeat(2, 3, () => ({
+    const files = this.#repeat(2, 4, () => ({
       name: this.#createId('file'),
       hasService: this.#isOneIn(3),
       retries: this.#isNodeTest ? 0 : this.#random(2),
-      suite: this.#createSuite(0, []),
+      // A file without setups cannot overwrite what the broker remembers of earlier setups.
+      suite: this.#createSuite(0, [], !this.#isOneIn(3)),
     }));
     return { runner: this.runner, nodes: this.#nodes, files };
   }
 
-  #createSuite(depth: number, outerSnapshots: readonly string[]): Suite {
+  #createSuite(depth: number, outerSnapshots: readonly string[], allowsSetups: boolean): Suite {
     const id = this.#createId('suite');
-    const setups = this.#isOneIn(4) ? [] : this.#createSetups(id, depth, outerSnapshots);
+    const hasSetups = allowsSetups && !this.#isOneIn(4);
+    const setups = hasSetups ? this.#createSetups(id, depth, outerSnapshots) : [];
     const hasSnapshot = setups.flat().some(([name]) => name === 'snapshot');
     const snapshots = hasSnapshot ? [...outerSnapshots, id] : outerSnapshots;
 
     const children = this.#repeat(depth === 0 ? 2 : 1, 3, () =>
       depth < MAX_DEPTH && this.#isOneIn(2 + depth)
-        ? this.#createSuite(depth + 1, snapshots)
+        ? this.#createSuite(depth + 1, snapshots, allowsSetups)
         : this.#createTest(snapshots),
     );
     // In node:test, only the next test tells ottla to which suite a setup belongs.

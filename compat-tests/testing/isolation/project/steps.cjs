@@ -21,10 +21,15 @@ module.exports = (broker, fileName) => {
   }
 
   async function waitForService() {
-    if (consumer !== undefined) await broker.waitForIdle({ allowNoInput: true });
+    if (consumer === undefined) return;
+    // Soon after a kill, KafkaJS leaves its group and restarts, which is another exception.
+    await broker.waitForGroup('billing');
+    await broker.waitForIdle({ allowNoInput: true });
   }
 
   async function prepareOutage() {
+    // A handler that an outage interrupts is an exception to the invariant.
+    await waitForService();
     mayHaveOutage = true;
   }
 
