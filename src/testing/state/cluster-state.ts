@@ -119,6 +119,7 @@ export class ClusterState implements StateHelpers {
     // This removes the faults and holds, which could keep a service from finishing or rejoining.
     traffic.resetHelpers();
     await this.#nodes.waitUntilReady(() => describeFencedNode(this.#nodes) ?? this.#findBlocker());
+    removeReconnectingOnJoin(this.#nodes, this.cluster);
     await this.idle.beforeReset(plan.quietPeriodMs);
     if (plan.snapshot !== undefined) {
       this.#snapshots.checkRoomToRestore(plan.snapshot, this.#countReplicatedBytes());
@@ -154,12 +155,9 @@ export class ClusterState implements StateHelpers {
 
   async #replaceStateDuringRejoin(plan: RestorePlan): Promise<void> {
     const { traffic, platform } = this.cluster;
-    const groups = listCoordinatedGroups(this.#nodes, this.cluster).filter(
-      (group) => group.hasRunningMembers,
+    const rejoiningGroups = listCoordinatedGroups(this.#nodes, this.cluster).filter(
+      (group) => group.hasRunningMembers && mustRejoin(group, plan),
     );
-    removeReconnectingOnJoin(groups, this.cluster);
-
-    const rejoiningGroups = groups.filter((group) => mustRejoin(group, plan));
     const rejoin = new ForcedRejoin(rejoiningGroups, platform.clock, traffic.reads);
     if (rejoiningGroups.length > 0) traffic.addStage(rejoin);
     try {

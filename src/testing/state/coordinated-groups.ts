@@ -163,10 +163,8 @@ export function findReadersByTopic(
  * clients may have exited during an outage, and would delay the test after a reset. A cluster has
  * only one `onJoin`, so each call cancels what is left of the previous one.
  */
-export function removeReconnectingOnJoin(
-  groups: readonly CoordinatedGroup[],
-  cluster: TestCluster,
-): void {
+export function removeReconnectingOnJoin(nodes: RunningNodes, cluster: TestCluster): void {
+  const groups = listCoordinatedGroups(nodes, cluster).filter((group) => group.hasRunningMembers);
   const remainingGroups = new Map(groups.map((group) => [group.groupId, group]));
   cluster.clients.onJoin = (groupId) => {
     const group = remainingGroups.get(groupId);
@@ -184,6 +182,12 @@ export function removeReconnectingOnJoin(
       }
     }
   };
+
+  // A KafkaJS consumer that has crashed may already be waiting for its own former member.
+  for (const { groupId, coordinator } of groups) {
+    const state = coordinator.decider.live.classicGroup(groupId)?.state;
+    if (state === 'PreparingRebalance') cluster.clients.onJoin(groupId);
+  }
 }
 
 /**

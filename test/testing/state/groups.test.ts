@@ -105,6 +105,27 @@ function watch({ clock }: SimulatedBroker, operation: Promise<unknown>) {
   return { done, hasEnded };
 }
 
+test.each(['before', 'during', 'after'])(
+  'a join %s a reset does not wait for a member that an outage has disconnected',
+  async (moment) => {
+    const broker = await startOneNode();
+    await classicMemberOf(broker);
+    await broker.cluster.node(1).restart();
+    // This group does not commit, so that the reset waits for it.
+    await consumerOf(broker, 'busy', 'B');
+    await write(broker, 'a');
+
+    const reset = () => broker.reset({ quietPeriod: 1000 });
+    let resetting = moment === 'before' ? undefined : reset();
+    await (moment === 'after' ? resetting : broker.clock.sleep(100));
+    const joining = watch(broker, classicMemberOf(broker));
+    await broker.clock.sleep(100);
+    resetting ??= reset();
+    await resetting;
+    expect(await joining.hasEnded()).toBe(true);
+  },
+);
+
 test('a reset removes the offsets on every node, and a restore brings them back', async () => {
   const broker = await startTwoNodes();
   const client = clientOf(broker);
