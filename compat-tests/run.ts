@@ -107,7 +107,8 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
                 clients: runs each test N times, with ottla's default timeouts;
                 sinks: runs each check N times; isolation: runs N seeds in each test runner
   --seed        guarantees and moving-clusters: chooses the setups; damaged-batches: chooses the
-                batches; isolation: the first seed; by default a random number
+                batches; isolation: the first seed, which is always 1 with --short;
+                by default a random number
   --sample      runs only a sample of each large matrix, chosen by this seed; also sets --seed
   --set         a setting for the brokers that run as the command, for example
                 ottla.zero.copy.min.bytes=1

@@ -52,7 +52,8 @@ module.exports = {
   'src/settings/differences.ts': 'test/settings differences',
   'src/share/': 'test/server test/broker test/testing simulation share api',
   'src/storage/': 'test/storage test/replication test/broker simulation chaos disks compaction api',
-  'src/testing/': 'test/testing isolation reset reset-random false-passes idle clients api',
+  'src/testing/':
+    'test/testing isolation reset reset-cluster reset-random false-passes idle clients api',
   'src/testing/options/': 'test/cli test/testing options api',
   'src/testing/delivery/': 'test/testing guarantees sinks api',
   'src/transaction/': 'test/transaction test/server simulation chaos java api',

@@ -93,7 +93,7 @@ export class MemoryAccount {
     this.options.warn(this.limitMessage);
   }
 
-  /** Creates an account for bytes that must be given back earlier. The caller closes it. */
+  /** Creates a separate account that shares the warning of this one. The caller must close it. */
   createChild(): MemoryAccount {
     const child = new MemoryAccount({ warn: this.options.warn });
     child.#warning = this.#warning;

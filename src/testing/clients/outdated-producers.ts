@@ -2,6 +2,7 @@
  * Fails a whole Produce request if a reset has moved one of its partitions to another node. KafkaJS
  * repeats all of a request that has partly failed, so the next test would find duplicates.
  */
+import { BoundedMap } from '../../base/bounded-map';
 import type { RequestOf } from '../../protocol/api';
 import type { Produce } from '../../protocol/apis/produce';
 import { Errors } from '../../protocol/errors';
@@ -11,11 +12,12 @@ import type { ClientRequest, Stage } from '../traffic/traffic';
 
 /** Current clients send newer versions. They retry single partitions, and need no help. */
 const KAFKAJS_PRODUCE_VERSION = 7;
+const MAX_MOVED_PARTITIONS = 10_000;
 
 export class OutdatedProducers implements Stage {
   readonly type = 'clients';
   /** The leader epochs that resets have begun, by `toPartitionKey`. */
-  readonly leaderEpochs = new Map<string, number>();
+  readonly leaderEpochs = new BoundedMap<string, number>(MAX_MOVED_PARTITIONS);
 
   handle(call: ClientRequest, next: () => unknown): unknown {
     const { handler, body, apiVersion } = call.request;

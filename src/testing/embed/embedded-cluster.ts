@@ -3,6 +3,7 @@
  * `startCluster` and some commands create one, and the test helpers use it as their `TestCluster`.
  */
 import { ArgumentError } from '../../base/argument-error';
+import { BoundedMap } from '../../base/bounded-map';
 import { deferred } from '../../base/deferred';
 import { isSystemTopic, type NodeId } from '../../base/ids';
 import { invariant } from '../../base/invariant';
@@ -38,6 +39,7 @@ import { parseTopics, type TopicList } from './plan-topics';
 type SchemaClientModule = typeof import('../../tools/schemas/client');
 
 const CONSOLE_TOKEN_BYTES = 24;
+const MAX_MOVED_PARTITIONS = 10_000;
 
 /** What applies to all nodes of a cluster. */
 export interface ClusterOptions {
@@ -60,7 +62,7 @@ export class EmbeddedCluster implements TestCluster {
   readonly time: BrokerTime;
   readonly clients: LiveClients;
   readonly leftoverTopics = new LeftoverTopics(() => this.runningBrokers);
-  readonly replicasBeforeMove = new Map<string, readonly NodeId[]>();
+  readonly replicasBeforeMove = new BoundedMap<string, readonly NodeId[]>(MAX_MOVED_PARTITIONS);
   // The control server and the helpers set these two hooks, as they are created later.
   callControlMethod: TestCluster['callControlMethod'];
   afterRestart: TestCluster['afterRestart'];

@@ -74,6 +74,7 @@ test.each([
   ['in its nodes', { settings: { 'num.partitions': 'x' } }],
 ])('a cluster that fails %s keeps no claim', async (_, options) => {
   await expect(startCluster(options)).rejects.toThrow();
+  expect(listen).toHaveBeenCalled();
   expect(listOpenServers()).toEqual([]);
 });
 

@@ -68,7 +68,7 @@ class RunnerBroker:
         self.broker = Broker._from_process(self._process)
 
     def reset_before_setup(self, outer_suites: Iterable[str]) -> None:
-        """A test that requests a setup while it runs must keep its messages."""
+        """Prepares a setup like a test, unless a running test has requested it."""
         if self._resets and not self.is_in_test:
             # pytest cannot handle an error here. The test repeats this call, and reports it.
             with suppress(FailedError):

@@ -31,8 +31,8 @@ beforeAll(async function () {
   // biome-ignore lint/complexity/noArguments: Vitest would reject a rest parameter.
   const file: RunnerTestSuite = arguments[arguments.length - 1];
   const getHooks = await loadGetHooks();
-  // A hook of `beforeEach()` would run only after the automatic fixtures, and erase their messages.
   const hooks: Hooks = getHooks(file);
+  // With the public API, the reset would follow the automatic fixtures and erase their messages.
   if (hooks.aroundEach === undefined) hooks.beforeEach.unshift(startTest);
   else hooks.aroundEach.unshift(toAroundHook(startTest));
   addSuiteHooks(file, getHooks);
@@ -53,6 +53,7 @@ function addSuiteHooks(parent: RunnerTestSuite, getHooks: GetHooks): void {
 
 function toAroundHook(prepare: (context: TestContext) => Promise<void>) {
   const hook = (run: () => Promise<void>, context: TestContext) => prepare(context).then(run);
+  // Vitest reads the timeout of such a hook from this property.
   return Object.assign(hook, { [Symbol.for('VITEST_AROUND_TIMEOUT')]: RESET_TIMEOUT_MS });
 }
 
