@@ -71,6 +71,7 @@ interface HelperHooks {
 
 /**
  * The order in which a request passes through the stages:
+ * - `outdated` fails writes to partitions that a reset has moved, so that they use up no fault.
  * - `fault` applies injected faults. Of several such stages, only the newest runs.
  * - `check` observes and fails requests for `checkGuarantee()`.
  * - `redelivery` makes groups process records twice.
@@ -78,7 +79,15 @@ interface HelperHooks {
  * - `rejoin` forces members to join their groups again.
  * - `handler` lets the broker respond.
  */
-const STAGE_ORDER = ['fault', 'check', 'redelivery', 'clients', 'rejoin', 'handler'] as const;
+const STAGE_ORDER = [
+  'outdated',
+  'fault',
+  'check',
+  'redelivery',
+  'clients',
+  'rejoin',
+  'handler',
+] as const;
 
 /** A middleware that observes, changes, delays or answers requests. */
 export interface Stage {
@@ -281,15 +290,15 @@ export class Traffic implements RequestInterceptor {
   }
 
   #runStages(call: ClientRequest): unknown {
-    const hasFaults = this.#stages[0]?.type === 'fault';
-    const result = this.#runStage(call, this.#stages, 0);
+    const stages = this.#stages;
+    const result = this.#runStage(call, stages, 0);
     const isWaitingFetch = call.entry.api === 'Fetch' && types.isPromise(result);
-    if (hasFaults || !isWaitingFetch) return result;
+    if (!isWaitingFetch || stages.some(({ type }) => type === 'fault')) return result;
 
     // A fault that is injected while a Fetch waits must apply to its response.
     return result.then((response) => {
-      const [firstStage] = this.#stages;
-      return firstStage?.type === 'fault' ? firstStage.handle(call, () => response) : response;
+      const faults = this.#stages.find(({ type }) => type === 'fault');
+      return faults === undefined ? response : faults.handle(call, () => response);
     });
   }
 

@@ -93,7 +93,7 @@ test('a created topic keeps a reassignment to other nodes, even after moveLeader
   expect(partitionsOf(broker, 'created')[0]).toMatchObject([{ leader: 2, replicas: [2] }]);
 });
 
-test('a Produce of KafkaJS fails as a whole only if a reset has moved the partition', async () => {
+test('a Produce for a partition that a reset has moved hits no fault, and that of KafkaJS fails as a whole', async () => {
   const broker = await startTwoNodes();
   const produce = async (nodeId: number, indexes: number[], version = 7) => {
     const records = buildBatch([{ timestamp: broker.clock.wallMs(), key: 'k', value: 'v' }]);
@@ -111,6 +111,13 @@ test('a Produce of KafkaJS fails as a whole only if a reset has moved the partit
   expect(await produce(formerLeader, [1])).toEqual([NONE]);
   expect(await contents(broker)).toEqual(['0:v']);
   expect(await produce(formerLeader, [0, 1], 9)).toEqual([NOT_LEADER, NONE]);
+
+  // A request that would fail anyway must not use up a fault of the next test.
+  const fault = await broker.inject({ api: 'Produce', latency: 1, optional: true });
+  for (const version of [7, 9]) await produce(formerLeader, [0], version);
+  expect(await fault.hits()).toBe(0);
+  await produce(formerLeader, [1]);
+  expect(await fault.hits()).toBe(1);
 
   // A test that moves the leader itself must see what Kafka does.
   await broker.moveLeader('t', 0);
