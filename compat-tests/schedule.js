@@ -30,7 +30,7 @@ const ROWS = [
   ['chaos', 'ci', 'waits', 249, 123, 260],
   ['disks', 'ci', 'waits', 10, 5, 10],
   ['reset', 'ci', 'waits', 82, 22, 80],
-  ['reset-cluster', 'all', 'waits', 65, 20, 260],
+  ['reset-cluster', 'all', 'waits', 80, 25, 300],
   ['reset-random', 'ci', 'waits', 23, 10, 30],
   ['reset-random-cluster', 'all', 'waits', 18, 7, 40],
   ['reset-streams', 'all', 'waits', 49, 13, 60],

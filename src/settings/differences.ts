@@ -253,7 +253,8 @@ export const PERMANENT_DIFFERENCES = {
       'running members get a commit at the start of each emptied partition. A position that the ' +
       'Java client has only looked up counts as read. In `restore()`, members are told to ' +
       'rejoin, and so is Kafka Streams in `reset()`. Version 7 of Produce fails as a whole if a ' +
-      'reset has moved one of its partitions away, or KafkaJS would write the others twice.',
+      'reset has moved one of its partitions away, or KafkaJS would write the others twice. ' +
+      'A reset also waits until KafkaJS members have found a coordinator that has moved.',
     reason: 'Running clients must survive a reset.',
   },
   'replicas-fit-cluster': {

@@ -54,6 +54,13 @@ async function check(cluster: RunningCluster): Promise<void> {
     deepStrictEqual(await fetchLeaders(cluster), leaders);
     await runNextTest();
   }
+
+  // These tests end before the service has noticed anything. One of them hits its coordinator.
+  for (const node of cluster.nodes) {
+    node.kill();
+    await cluster.reset();
+    await runNextTest();
+  }
 }
 
 async function run(library: Library): Promise<void> {

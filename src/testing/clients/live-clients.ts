@@ -11,7 +11,7 @@ import type { Clock, LogId } from '../../platform/platform';
 import type { ResponseDraft } from '../../protocol/api';
 import type { DeleteGroups } from '../../protocol/apis/delete-groups';
 import { Errors } from '../../protocol/errors';
-import type { MemberIds } from '../../tools/observer/consumer-connection';
+import { type MemberIds, toMemberKey } from '../../tools/observer/consumer-connection';
 import type { RequestNames } from '../../tools/observer/request-names';
 import { toPartitionKey } from '../state/broker-time';
 import type { ConnectionStatus } from '../traffic/client-connection';
@@ -30,6 +30,7 @@ export interface MembershipRequest extends MemberIds {
 
 /** Beyond this number, the transactional id that was used first is forgotten. */
 const MAX_PRODUCERS = 10_000;
+const MAX_MEMBERS = 10_000;
 /** How long a ShareFetch may delay an injected fault. Clients usually ask for 500 ms. */
 const MAX_SHARE_FETCH_MS = 5000;
 
@@ -46,6 +47,8 @@ export class LiveClients implements Stage {
   reconnectingTopicsAtReset: ReadonlyMap<string, ReadonlySet<string>> = new Map();
   /** Runs before each request to join a group. `state/coordinated-groups.ts` sets it. */
   onJoin: ((groupId: string) => void) | undefined;
+  /** By `toMemberKey`, the node that has answered a member's last successful request. */
+  readonly lastNodeByMember = new BoundedMap<string, NodeId>(MAX_MEMBERS);
   /** The latest connection of each transactional id to its coordinator. */
   readonly #producerConnections = new BoundedMap<string, Readonly<ConnectionStatus>>(MAX_PRODUCERS);
   readonly #shareFetches = new Set<Promise<unknown>>();
@@ -160,6 +163,7 @@ export class LiveClients implements Stage {
 
     const hasJoined = memberEpoch !== undefined && memberEpoch > JOIN_EPOCH;
     return whenReady(next() as { errorCode?: number }, (response) => {
+      if (!response.errorCode) this.lastNodeByMember.set(toMemberKey(body), services.nodeId);
       if (!hasJoined || response.errorCode !== Errors.GROUP_ID_NOT_FOUND) return response;
       if (!services.settings.isLenient('hidden-unknown-group')) return response;
       // `advanceTime` can remove a member and then its group. GROUP_ID_NOT_FOUND would be fatal for

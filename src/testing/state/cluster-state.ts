@@ -17,6 +17,7 @@ import {
   type CoordinatedGroup,
   listCoordinatedGroups,
   removeReconnectingOnJoin,
+  waitForOutdatedMembers,
 } from './coordinated-groups';
 import { ForcedRejoin } from './forced-rejoin';
 import {
@@ -129,6 +130,7 @@ export class ClusterState implements StateHelpers {
     traffic.reset();
     traffic.setupWrites.onSnapshotOrReset();
     await this.#replaceStateDuringRejoin(plan);
+    if (this.#nodes.brokers.length > 1) await waitForOutdatedMembers(this.#nodes, this.cluster);
     // The next test must not find the requests that clients have sent in the meantime.
     traffic.journal.clear();
   }

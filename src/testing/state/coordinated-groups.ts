@@ -11,13 +11,17 @@ import { sessionTimer } from '../../group/timers';
 import { CONSUMER_PROTOCOL_TYPE, decodeSubscribedTopics } from '../../protocol/consumer-protocol';
 import { MalformedFrameError } from '../../protocol/errors';
 import { type MemberIds, toMemberKey } from '../../tools/observer/consumer-connection';
+import { findCoordinators } from '../clients/cluster-view';
 import type { TestCluster } from '../cluster';
+import { pollUntil } from '../poll-until';
 import { type GroupCoordinator, RunningNodes } from './running-nodes';
 
 /** The name of the assignor of Kafka Streams in the classic protocol. */
 const STREAMS_ASSIGNOR = 'stream';
 /** Only KafkaJS has an assignor with this name. It does not report its own name (KIP-511). */
 const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
+/** KafkaJS looks for its coordinator after a heartbeat and a Fetch, which take 3 s and 5 s. */
+const COORDINATOR_WAIT = { timeoutMs: 15_000, intervalMs: 10 };
 
 /** A group as it was when this object was created. Only its committed offsets stay up to date. */
 export class CoordinatedGroup {
@@ -188,6 +192,33 @@ export function removeReconnectingOnJoin(nodes: RunningNodes, cluster: TestClust
     const state = coordinator.decider.live.classicGroup(groupId)?.state;
     if (state === 'PreparingRebalance') cluster.clients.onJoin(groupId);
   }
+}
+
+/**
+ * Waits until the running KafkaJS members have noticed that their coordinators have moved. Their
+ * next commit would fail, and unlike other clients, they would then process those records again.
+ */
+export async function waitForOutdatedMembers(
+  nodes: RunningNodes,
+  cluster: TestCluster,
+): Promise<void> {
+  const { lastNodeByMember } = cluster.clients;
+  const isOutdated = (member: MemberIds): boolean => {
+    const nodeId = lastNodeByMember.get(toMemberKey(member));
+    const node = nodes.brokers.find((broker) => broker.nodeId === nodeId);
+    return node !== undefined && findCoordinators([node], member.groupId).length === 0;
+  };
+  const listOutdated = () =>
+    listCoordinatedGroups(nodes, cluster)
+      .filter(({ isKafkaJs }) => isKafkaJs)
+      .flatMap(({ groupId, runningMemberIds }) =>
+        runningMemberIds.map((memberId) => ({ groupId, memberId })),
+      )
+      .filter(isOutdated);
+
+  await pollUntil(cluster.platform.clock, () => listOutdated().length === 0, COORDINATOR_WAIT);
+  // A client that has exited during an outage must delay only one reset.
+  for (const member of listOutdated()) lastNodeByMember.delete(toMemberKey(member));
 }
 
 /**

@@ -89,7 +89,7 @@ async function classicMemberOf(broker: SimulatedBroker, assignor = 'range') {
   const heartbeat = async () => (await channel.request(Heartbeat, 2, member)).errorCode;
   await join();
   await sync();
-  return { channel, join, sync, heartbeat };
+  return { channel, member, join, sync, heartbeat };
 }
 
 /** Follows an operation. `hasEnded` first gives it time to end. */
@@ -125,6 +125,29 @@ test.each(['before', 'during', 'after'])(
     expect(await joining.hasEnded()).toBe(true);
   },
 );
+
+test('a reset waits until a KafkaJS member has found its new coordinator, but only once', async () => {
+  const broker = await startTwoNodes();
+  const { member } = await classicMemberOf(broker, 'RoundRobinAssigner');
+  const moveAndReset = async () => {
+    await broker.moveCoordinator({ group: 'g' });
+    const resetting = watch(broker, broker.reset());
+    await broker.clock.sleep(1000);
+    expect(await resetting.hasEnded()).toBe(false);
+    return resetting;
+  };
+  const first = await moveAndReset();
+  const channel = await connectToCoordinator(broker, 'g', 'classic');
+  await channel.request(Heartbeat, 2, member);
+  expect(await first.hasEnded()).toBe(true);
+
+  // The member's old connection to this coordinator does not show that it knows of the move.
+  const second = await moveAndReset();
+  await second.done;
+  const third = watch(broker, broker.reset());
+  await broker.clock.sleep(1000);
+  expect(await third.hasEnded()).toBe(true);
+});
 
 test('a reset removes the offsets on every node, and a restore brings them back', async () => {
   const broker = await startTwoNodes();
