@@ -413,7 +413,7 @@ test('waitForMessages names the failing consumer, also over the control port', a
     await connectBroker(broker.controlUrl, { token: broker.controlToken }),
   ]) {
     const error = await helpers.waitForMessages('invoices', 1, { timeout: 0 }).catch(String);
-    expect(`${error}`.split('\n').slice(2)).toEqual([sentence]);
+    expect(`${error}`.split('\n').slice(2)).toEqual(['Group healthy reads orders.', sentence]);
   }
   const { body } = await callerOf(broker.consoleUrl).get('/groups/problems');
   const advice = expect.stringMatching(/ottla acls allow User:bob read --group billing\.$/);
