@@ -322,6 +322,11 @@ export class EmbeddedNode implements ClusterNode {
   async #startBroker(nodeProcess: VirtualProcess, listeners: Endpoint[]): Promise<KafkaNode> {
     const { networkPartitions, traffic, beforeClients } = this.#context;
     const { format, plan, localHost } = this.setup;
+    // The broker registers before it opens a port that it has not chosen itself.
+    const advertised = plan.advertised.map((endpoint) => {
+      if (endpoint.port !== ANY_FREE_PORT) return endpoint;
+      return { ...endpoint, port: named(listeners, endpoint.name)?.port ?? ANY_FREE_PORT };
+    });
     const platform = createProcessPlatform(
       { ...this.#context.platform, disk: this.#disk },
       nodeProcess,
@@ -334,7 +339,7 @@ export class EmbeddedNode implements ClusterNode {
     return this.nodeHost.startNode({
       platform,
       interceptor: traffic,
-      properties: toSettings({ ...plan, listeners }),
+      properties: toSettings({ ...plan, listeners, advertised }),
       localHost,
       beforeClients,
     });

@@ -5,9 +5,11 @@ import { startBroker, startCluster } from '../../../src';
 import { nodeRandom } from '../../../src/platform/crypto/node-random';
 import { nodePlatform } from '../../../src/platform/node';
 import type { Platform } from '../../../src/platform/platform';
+import { Metadata } from '../../../src/protocol/apis';
 import { claimFreePorts, releasePorts } from '../../../src/testing/embed/free-ports';
 import { toTestOptions } from '../../../src/testing/embed/node-setup';
 import { planNodes } from '../../../src/testing/embed/plan-nodes';
+import { ask } from './cluster-requests';
 
 const FIRST_PORT = 20_000;
 const LAST_PORT = 26_999;
@@ -67,6 +69,18 @@ test('a killed broker keeps its port, also from listeners on port 0, until stop(
   await broker.stop();
   // Only the claim of the other platform is left.
   expect(listOpenServers()).toHaveLength(1);
+});
+
+test.each([
+  { advertisedHost: '127.0.0.1' },
+  { settings: { 'advertised.listeners': 'PLAINTEXT://localhost:0' } },
+])('with %j, a broker advertises its free port, also after a restart', async (options) => {
+  const broker = await startBroker(options);
+  cleanups.push(() => broker.stop());
+  const { port } = broker;
+  expect(await ask(port, Metadata, { topics: [] })).toMatchObject({ brokers: [{ port }] });
+  await broker.restart();
+  expect(await ask(port, Metadata, { topics: [] })).toMatchObject({ brokers: [{ port }] });
 });
 
 test.each([
