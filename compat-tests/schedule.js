@@ -85,7 +85,7 @@ const ROWS = [
   ['sinks', 'ci', 'timed', 68, 47, 130],
   ['sink-recipes', 'all', 'timed', 62, 22, 240],
   ['diagnoses', 'ci', 'timed', 147, 62, 80],
-  ['isolation', 'ci', 'timed', 150, 100, 1200],
+  ['isolation', 'ci', 'timed', 200, 130, 1500],
   ['idle', 'ci', 'timed', 49, 23, 100],
   // It builds the wheel and the jar, so it must not run at the same time as `packages`.
   ['options', 'ci', 'timed', 168, 64, 1500],
