@@ -3,15 +3,21 @@
  * suites around a test, and never at other tests or at teardowns. That is the invariant.
  */
 
-import type { Test } from './generate';
-import { isRefused, type Project, type Step, type Suite, type TestFile } from './generate';
+import {
+  isRefused,
+  type Project,
+  type Step,
+  type Suite,
+  type Test,
+  type TestFile,
+} from './generate';
 
 /** What `observe` in `project/steps.cjs` records. */
 export interface Observation {
   /** The values of the messages, sorted. */
   readonly orders: readonly string[];
   readonly invoices: readonly string[];
-  /** The partitions of `orders` whose leader is not the preferred one. */
+  /** The partitions of `orders` whose leader is not the preferred one, or in a cluster leads two. */
   readonly movedPartitions: readonly number[];
   readonly hasFault: boolean;
   readonly clockOffsetHours: number;

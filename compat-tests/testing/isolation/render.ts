@@ -1,8 +1,15 @@
 /** Writes a generated project as ordinary test files, which a developer can read and rerun. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Suite, Test, TestFile } from './generate';
-import { PARTITIONS, type Project, type RunnerName, type Step } from './generate';
+import {
+  PARTITIONS,
+  type Project,
+  type RunnerName,
+  type Step,
+  type Suite,
+  type Test,
+  type TestFile,
+} from './generate';
 
 const HEADERS: Record<RunnerName, readonly string[]> = {
   Jest: [

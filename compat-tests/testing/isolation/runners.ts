@@ -28,12 +28,7 @@ const REPORTER = join(__dirname, '../embed/projects/hooks/reporter.mjs');
 export const RUNNER_ARGS: Record<RunnerName, readonly string[]> = {
   Jest: ['node_modules/jest/bin/jest.js', '--json', '--runInBand', '--no-watchman', '--forceExit'],
   Vitest: ['node_modules/vitest/vitest.mjs', 'run'],
-  'node:test': [
-    '--test',
-
-    '--test-concurrency=1',
-    `--test-reporter=${REPORTER}`,
-  ],
+  'node:test': ['--test', '--test-concurrency=1', `--test-reporter=${REPORTER}`],
 };
 
 /** The presets rely on private state of Jest and Vitest, which any release of them can change. */

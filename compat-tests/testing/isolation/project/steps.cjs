@@ -69,7 +69,7 @@ module.exports = (broker, fileName) => {
       const [{ logAppendTime }] = await sendProbe('clock');
       return {
         movedPartitions: partitions
-          .filter(({ leader, replicas }) => leader !== replicas[0])
+          .filter((partition) => hasMoved(partition, partitions))
           .map(({ partitionId }) => partitionId),
         hasFault: await hitsFault(sendProbe(FAULT.topic)),
         clockOffsetHours: Math.round((Number(logAppendTime) - Date.now()) / HOUR_MS),
@@ -131,6 +131,12 @@ function withErrorLog(steps) {
     return [name, (...args) => step(...args).catch(logAndThrow)];
   });
   return Object.fromEntries(entries);
+}
+
+function hasMoved({ leader, replicas }, partitions) {
+  // moveLeader() also reorders the replicas. But in a new cluster, no node leads two partitions.
+  const ledCount = partitions.filter((other) => other.leader === leader).length;
+  return leader !== replicas[0] || (replicas.length > 1 && ledCount > 1);
 }
 
 async function hitsFault(request) {
