@@ -4,10 +4,10 @@
  */
 import { writeFileSync } from 'node:fs';
 import { Server, type Socket } from 'node:net';
-import { createInterface } from 'node:readline';
 import { inspect } from 'node:util';
 import { InUseError, OperatorError } from '../../base/operator-error';
-import { asError } from '../../base/system-error';
+import { asError, systemErrorCode } from '../../base/system-error';
+import { readLine } from '../../platform/network/read-line';
 import { connectBroker } from '../../testing/connect-broker';
 import type { ReadyLine } from '../../testing/control/api';
 import { buildInfo } from '../../testing/control/methods';
@@ -101,17 +101,18 @@ async function shareBroker(name: string, start: () => Promise<ChildBroker>): Pro
   for (;;) {
     const endpoint = await listenOrConnect(name);
     if (endpoint instanceof Server) return serveBroker(endpoint, start());
-    const line = await readLine(endpoint);
+    const line = await readReadyLine(endpoint);
     // Without a line, the first process has ended, or could not start the broker.
     if (line !== undefined) return toRemoteBroker(JSON.parse(line));
   }
 }
 
-function readLine(socket: Socket): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    const onEnd = () => resolve(undefined);
-    socket.on('error', onEnd);
-    createInterface({ input: socket }).once('line', resolve).on('error', onEnd).on('close', onEnd);
+function readReadyLine(socket: Socket): Promise<string | undefined> {
+  // The first process can reset the connection at any time by exiting.
+  socket.on('error', () => undefined);
+  return readLine(socket).catch((error: unknown) => {
+    if (systemErrorCode(error) === undefined) throw error;
+    return undefined;
   });
 }
 

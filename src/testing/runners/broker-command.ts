@@ -6,8 +6,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
-import type { Readable } from 'node:stream';
+import { readLine } from '../../platform/network/read-line';
 import { childEnvironment } from '../../platform/process/child-isolation';
 import type { ReadyLine } from '../control/api';
 import type { RunnerOptions } from '../options/types';
@@ -111,7 +110,7 @@ export async function spawnCommand(
     stdio: ['pipe', 'pipe', 'inherit'],
   });
   await once(child, 'spawn');
-  const line = await readFirstLine(child.stdout);
+  const line = await readLine(child.stdout);
 
   // Neither the child nor its pipes may keep this process alive.
   child.stdout.destroy();
@@ -147,18 +146,6 @@ function buildEnvironment(options: RunnerOptions): NodeJS.ProcessEnv {
     OTTLA_OPTIONS: stringifyOptions(options),
     OTTLA_DEFAULT_OPTIONS: JSON.stringify(defaults),
   };
-}
-
-/** Resolves with undefined if the stream ends without a line. */
-export async function readFirstLine(input: Readable): Promise<string | undefined> {
-  const lines = createInterface({ input });
-  try {
-    for await (const line of lines) return line;
-    return undefined;
-  } finally {
-    // An open interface would throw the later errors of its input.
-    lines.close();
-  }
 }
 
 /**

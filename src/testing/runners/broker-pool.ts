@@ -7,12 +7,12 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, Socket } from 'node:net';
 import type { RunnerOptions } from '../../index';
+import { readLine } from '../../platform/network/read-line';
 import { childEnvironment } from '../../platform/process/child-isolation';
 import {
   type BrokerCommand,
   isRunning,
   type ProvidedBroker,
-  readFirstLine,
   startCommand,
   stopCommand,
   type TestRun,
@@ -46,9 +46,13 @@ export async function openPool(options: RunnerOptions, run: TestRun) {
 
   async function serveWorker(socket: Socket): Promise<void> {
     const closed = new Promise((resolve) => socket.on('close', resolve));
-    const [runId, env] = JSON.parse((await readFirstLine(socket)) ?? '[]');
-    // Any user can connect to the port, but only the workers know the id.
+    // Any user can connect to the port, but only the workers know the id. It has its own line, so
+    // that even many connections of others cannot fill our memory.
+    const runId = await readLine(socket, run.id.length);
     if (runId !== run.id) throw new Error('This is not a worker of the run.');
+    const envLine = await readLine(socket);
+    if (envLine === undefined) return;
+    const env: NodeJS.ProcessEnv = JSON.parse(envLine);
     const [command, isReused] = await takeCommand(env).catch((error: unknown) => {
       // Vitest does not wait for a worker to exit, so its broker may still have had a fixed port.
       if (idleCommands.size === 0) throw error;
@@ -67,7 +71,8 @@ export async function openPool(options: RunnerOptions, run: TestRun) {
     // A killed worker resets its connection, which then closes.
     socket.unref().on('error', () => undefined);
     serveWorker(socket).catch(({ message }: Error) =>
-      socket.end(`${JSON.stringify({ error: message })}\n`),
+      // A paused socket would not notice that its peer closes it.
+      socket.resume().end(`${JSON.stringify({ error: message })}\n`),
     );
   });
   await once(server.unref().listen(0, LOOPBACK), 'listening');
@@ -87,8 +92,8 @@ export async function borrowCommand(port: number, runId: string): Promise<Provid
 
   const socket = new Socket().connect(port, LOOPBACK);
   // The configuration can give workers variables that the main process does not have.
-  socket.write(`${JSON.stringify([runId, childEnvironment()])}\n`);
-  const line = await readFirstLine(socket);
+  socket.write(`${runId}\n${JSON.stringify(childEnvironment())}\n`);
+  const line = await readLine(socket);
   // An error closes the socket, and the next file then asks again.
   socket.on('error', () => undefined);
   socket.unref().resume();

@@ -120,9 +120,19 @@ describe('the pool', () => {
     await eventually(async () => (await borrow()).readyLine.pid !== readyLine.pid);
   });
 
+  test.each([
+    ['a stranger', '', 1024],
+    ['a worker', 'secret\n', 17 * 1024 * 1024],
+  ])('disconnects %s whose line does not end, and serves the next', async (_, start, bytes) => {
+    const socket = connect(pool.port, '127.0.0.1');
+    socket.write(start + 'x'.repeat(bytes));
+    await new Promise((resolve) => socket.on('error', resolve).on('close', resolve).resume());
+    expect(await borrowCommand(pool.port, 'secret')).toHaveProperty('readyLine');
+  });
+
   test('survives a worker that resets its connection', async () => {
     const socket = connect(pool.port, '127.0.0.1');
-    socket.write('["secret", {}]\n');
+    socket.write('secret\n{}\n');
     await once(socket, 'data');
     socket.resetAndDestroy();
     expect(await borrowCommand(pool.port, 'secret')).toHaveProperty('readyLine');
