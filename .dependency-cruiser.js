@@ -80,7 +80,7 @@ const alsoAllowed = {
   'testing/runners': [
     'index',
     'base/language',
-    'platform/process/child-isolation',
+    'platform/(network/read-line|process/(child-isolation|node-version))',
     'testing/(plumbing|wait-timeout|control/(api|client)|helpers/wait|options/(exec-context|types))',
   ],
   'cli/shared': ['broker/node'],
@@ -111,7 +111,7 @@ const rules = Object.entries(allowed).map(([module, others]) => ({
     path: '^src/',
     pathNot: [
       ...[module, ...others].map(filesOf),
-      ...(alsoAllowed[module] ?? []).map((file) => `^src/${file}\\.ts$`),
+      ...(alsoAllowed[module] ?? []).map((file) => `^src/${file}\\.[jt]s$`),
     ],
   },
 }));

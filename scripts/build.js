@@ -1,4 +1,6 @@
 /** Bundles the command, the library, the worker, the codecs and the console's page into dist/. */
+require('../src/platform/process/node-version').exitIfNodeIsTooOld();
+
 const { build } = require('esbuild');
 const { createHash } = require('node:crypto');
 const {
@@ -115,6 +117,8 @@ async function main() {
       ...bundled,
       entryPoints: { ottla: 'src/cli/launcher.ts', index: 'src/library-launcher.ts' },
       external: ['./command.js', './library.js'],
+      // Node.js 12, which Ubuntu 22.04 installs, must get as far as the check of its version.
+      supported: { 'optional-chain': false, 'nullish-coalescing': false },
     }),
     consoleFiles(root, consoleDir),
     // Every test file loads the client, so it is separate from the library, which has the broker.
@@ -130,8 +134,10 @@ async function main() {
       entryPoints: [
         'src/testing/runners/**/*.ts',
         'src/base/language.ts',
+        'src/platform/network/read-line.ts',
         'src/platform/process/child-isolation.ts',
         'src/platform/process/host-process.ts',
+        'src/platform/process/node-version.js',
         'src/testing/options/exec-context.ts',
         'src/testing/plumbing.ts',
         'src/testing/wait-timeout.ts',

@@ -1,4 +1,6 @@
 /** `npm start [-- options]` builds ottla and runs a broker that stops together with npm. */
+require('../src/platform/process/node-version').exitIfNodeIsTooOld();
+
 const { execFileSync } = require('node:child_process');
 const { join } = require('node:path');
 

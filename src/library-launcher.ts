@@ -4,12 +4,14 @@
  * uses no timer and no listener for that. See docs/decisions/startup-time.md.
  */
 import { loadWithCache } from './platform/process/cached-code';
+import { checkNodeVersion } from './platform/process/node-version';
 
 type Library = typeof import('./index');
 
 const unsaved: (() => void)[] = [];
 let hasStarted = false;
 
+checkNodeVersion();
 const library = (loadWithCache('./library.js', {
   dir: __dirname,
   name: 'library',

@@ -4,6 +4,7 @@
  * which halves the time that ottla needs to start. See docs/decisions/startup-time.md.
  */
 import { loadWithCache } from '../platform/process/cached-code';
+import { exitIfNodeIsTooOld } from '../platform/process/node-version';
 
 type MainModule = typeof import('./main');
 
@@ -16,6 +17,7 @@ const TOOL_NAME = /^(kafka-.*|zookeeper-.*|zk.*|[cd]?ub|rpk)$/;
 /** Each of these functions writes a cache. One listener for `exit` serves them all. */
 const pendingSaves = new Set<() => void>();
 
+exitIfNodeIsTooOld();
 const args = process.argv.slice(2);
 // Cached code cannot call import(), so this file does it.
 void loadCommand().main(args, () => import('yargs'));

@@ -3,7 +3,8 @@
  * loaded with `require` and `import`. Also checks that each version takes the fast paths. The
  * Node.js versions come from conda-forge and stay in the user's cache.
  */
-import { match } from 'node:assert';
+import { match, ok, strictEqual } from 'node:assert';
+import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { cacheDir, installFromCondaForge } from '../../support/cache';
 import { runOrThrow } from '../../support/process';
@@ -12,6 +13,8 @@ import { inProject, ROOT } from './project';
 
 export const NEWEST_NODE = 26;
 const VERSIONS = [20, 22, 24, 25, NEWEST_NODE];
+/** Ubuntu 24.04 and 22.04 install these. */
+const OLD_VERSIONS = [18, 12];
 
 /** These tests fail if ottla falls back to a slower way. */
 const FAST_PATHS = [
@@ -20,7 +23,7 @@ const FAST_PATHS = [
 ];
 
 /** There is a suite for each version, because each may be unavailable. */
-export const suites: readonly OwnBrokersSuite[] = VERSIONS.map((version) => ({
+const supportedSuites: readonly OwnBrokersSuite[] = VERSIONS.map((version) => ({
   name: 'node',
   broker: 'own',
   missing: () => missingNode(version),
@@ -50,6 +53,49 @@ export const suites: readonly OwnBrokersSuite[] = VERSIONS.map((version) => ({
     },
   ],
 }));
+
+const oldSuites: readonly OwnBrokersSuite[] = OLD_VERSIONS.map((version) => ({
+  name: 'node',
+  broker: 'own',
+  missing: () => missingNode(version),
+  cases: [
+    {
+      name: `each entry point refuses Node ${version}, and names the versions that it needs`,
+      matrix: 'old Node.js',
+      isLong: version !== OLD_VERSIONS[0],
+      run: async () => checkRefusals(version),
+    },
+  ],
+}));
+
+export const suites = [...supportedSuites, ...oldSuites];
+
+function checkRefusals(version: number): void {
+  const run = (...args: string[]) =>
+    spawnSync(nodeProgram(version), args, { cwd: ROOT, encoding: 'utf8' });
+  const range: string = require('../../../package.json').engines.node;
+  const needed = range.match(/\d+\.\d+/g)?.join('+ or ');
+  const found = run('--print', 'process.versions.node').stdout.trim();
+  const message = `ottla needs Node.js ${needed}+, but this is Node.js ${found}.\n`;
+
+  // `npm test` begins with the build.
+  for (const script of ['dist/ottla.js', 'scripts/start.js', 'scripts/build.js']) {
+    const { status, stderr } = run(script, '--version');
+    strictEqual(stderr, message);
+    strictEqual(status, 1);
+  }
+
+  const presets = [
+    "require('./dist/testing/runners/jest/preset.js')",
+    "require('./dist/testing/runners/node-test.js')",
+    "import('./dist/testing/runners/vitest/config.mjs').then(({ ottla }) => ottla())",
+  ];
+  // The test runners themselves do not start on Node 12.
+  for (const code of ["require('./dist')", ...(version === 12 ? [] : presets)]) {
+    const { stderr } = run('--eval', code);
+    ok(stderr.includes(`Error: ${message}`), `${code} printed: ${stderr}`);
+  }
+}
 
 const isRunning = (version: number): boolean => process.versions.node.startsWith(`${version}.`);
 

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { after, afterEach, beforeEach, type TestContext } from 'node:test';
 import type { RemoteBroker, RunnerOptions } from '../../index';
+import { checkNodeVersion } from '../../platform/process/node-version';
 import { startCommand, type TestRun } from './broker-command';
 import type { RunnerTest } from './running-tests';
 import {
@@ -12,6 +13,8 @@ import {
   TestPreparer,
 } from './test-broker';
 import { installTestChecks } from './test-checks';
+
+checkNodeVersion();
 
 /** A file can call `useBroker` several times, but needs the checks only once. */
 let hasCheckHooks = false;

@@ -1,6 +1,9 @@
 /** The settings that `preset: 'ottla/jest'` adds to the configuration of Jest. */
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
+import { checkNodeVersion } from '../../../platform/process/node-version';
+
+checkNodeVersion();
 
 // Jest loads this file in its main process, whose environment the workers inherit.
 process.env.OTTLA_JEST_RUN = randomUUID();

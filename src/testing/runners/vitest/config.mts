@@ -4,6 +4,7 @@
  */
 import { fileURLToPath } from 'node:url';
 import type { RunnerOptions } from '../../../index.js';
+import { checkNodeVersion } from '../../../platform/process/node-version.js';
 import { readExecContext } from '../../options/exec-context.js';
 import { STRICT_WAIT_TIMEOUT_MS, WAIT_TIMEOUT_MS } from '../../wait-timeout.js';
 import { chooseRunnerTimeout } from '../test-broker.js';
@@ -38,6 +39,7 @@ export function ottla(options: RunnerOptions = {}): {
   /** Vite's hook, which returns the settings that the plugin adds to those of the user. */
   config(user: object): object;
 } {
+  checkNodeVersion();
   return {
     name: 'ottla',
     config(userConfig: UserConfig) {

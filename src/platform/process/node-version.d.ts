@@ -1,0 +1,3 @@
+/** The types of `node-version.js`. */
+export function checkNodeVersion(): void;
+export function exitIfNodeIsTooOld(): void;
