@@ -1,8 +1,6 @@
 /** How a handler closes the connection of its client. */
 import type { LogFields } from '../platform/platform';
-
-/** `unacknowledged` means that a Produce with `acks=0` has failed, which gets no response. */
-export type CloseKind = 'closed' | 'unacknowledged';
+import type { RejectionKind } from '../protocol/rejections';
 
 /**
  * Closes the client's connection and logs why, with the `fields`. For requests that cannot get an
@@ -11,11 +9,11 @@ export type CloseKind = 'closed' | 'unacknowledged';
 export class CloseConnection extends Error {
   override readonly name = 'CloseConnection';
   readonly fields: LogFields;
-  readonly kind: CloseKind;
+  readonly kind: RejectionKind;
 
   constructor(
     reason: string,
-    options: { cause?: unknown; fields?: LogFields; kind?: CloseKind } = {},
+    options: { cause?: unknown; fields?: LogFields; kind?: RejectionKind } = {},
   ) {
     super(reason, 'cause' in options ? { cause: options.cause } : {});
     this.fields = options.fields ?? {};

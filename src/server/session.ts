@@ -4,6 +4,7 @@ import { type NodeId, type Offset, SCHEMAS_TOPIC } from '../base/ids';
 import { type Broker, type Controller, endpointOf } from '../metadata/image/brokers';
 import type { LogId } from '../platform/platform';
 import type { ApiListener } from '../protocol/api';
+import type { RejectionKind } from '../protocol/rejections';
 import type { AclClient, Authorizer } from '../security/authorizer/authorizer';
 import {
   type AclOperation,
@@ -15,7 +16,6 @@ import {
 } from '../security/authorizer/operations';
 import { ANONYMOUS, type Principal } from '../security/principal';
 import type { Address, SecurityProtocol } from '../settings/listeners';
-import type { CloseKind } from './close-connection';
 import type { SaslAuthenticator } from './connection/sasl-authenticator';
 
 /** The address at which one client reaches this broker. */
@@ -25,7 +25,7 @@ export interface OwnAddress extends Address {
 
 /** Why a client was rejected. It must not contain a password. */
 export interface ClientRejection {
-  readonly kind: 'login' | 'handshake' | CloseKind;
+  readonly kind: RejectionKind;
   readonly reason: string;
   readonly user?: string | undefined;
   readonly fix?: string | undefined;

@@ -18,9 +18,10 @@ import { crash } from '../../platform/process/crash';
 import type { BufferPool } from '../../protocol/buffer-pool';
 import { MalformedFrameError } from '../../protocol/errors';
 import { FrameAssembler, type SharedBuffer } from '../../protocol/frame-assembler';
+import type { RejectionKind } from '../../protocol/rejections';
 import { handshakeFailure, tlsMisuse } from '../../security/tls/handshake-failure';
 import type { ListenerTls } from '../../security/tls/listener-tls';
-import { CloseConnection, type CloseKind } from '../close-connection';
+import { CloseConnection } from '../close-connection';
 import type { Dispatcher } from '../dispatch';
 import type { Session } from '../session';
 import type { InFlightRequest, RequestConnection } from './in-flight-request';
@@ -249,7 +250,7 @@ export class Connection implements LinkOwner, RequestConnection, BatchedConnecti
   }
 
   /** Closes the connection and logs the reason. */
-  closeWithReason(reason: string, fields: LogFields = {}, kind: CloseKind = 'closed'): void {
+  closeWithReason(reason: string, fields: LogFields = {}, kind: RejectionKind = 'closed'): void {
     if (this.#isClosed) return;
     const { logFields, listener } = this.session;
     const allFields = { ...logFields, reason, ...fields };

@@ -4,6 +4,7 @@
  * clock. Clients choose most of these strings; one that was too long ends with `…`.
  */
 import type { OPERATIONS, RESOURCES } from '../../../protocol/acl-codes';
+import type { RejectionKind } from '../../../protocol/rejections';
 
 /** How often an event has occurred, and when. The broker's logs update these fields in place. */
 export interface Repetitions<Time extends number = number> {
@@ -36,8 +37,7 @@ export interface Denial extends Readonly<Repetitions> {
 
 /** A failed login, a failed TLS handshake, or a connection that the broker closed. */
 export interface Rejection extends Readonly<Repetitions> {
-  /** `unacknowledged` means closed because a Produce with `acks=0` has failed. */
-  readonly kind: 'login' | 'handshake' | 'closed' | 'unacknowledged';
+  readonly kind: RejectionKind;
   readonly listener: string;
   readonly host: string;
   readonly clientId: string;
