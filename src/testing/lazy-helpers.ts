@@ -73,16 +73,17 @@ export class LazyHelpers {
       checkFaults: async (id) => this.#localHelpers?.checkFaults(id),
       resetForReuse: () => this.#resetForReuse(),
       async startSetup(suite) {
-        if (suite !== undefined) check('startSetup', 'suite', suite, SUITE);
+        check('startSetup', 'suite', suite, SUITE);
         setupWrites.start(suite);
       },
+      endSetup: async () => setupWrites.end(),
       async checkSetup(suites, hook) {
         check('checkSetup', 'suites', suites, SUITES);
         check('checkSetup', 'hook', hook, NAME);
         setupWrites.check(suites, hook);
       },
       startTest: async () => {
-        setupWrites.start();
+        setupWrites.end();
         // The helpers only note the topics and records that an unused broker does not have.
         if (!this.#isUnused()) await callLocal('startTest', []);
       },

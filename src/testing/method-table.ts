@@ -141,6 +141,12 @@ export const METHODS = {
     hasOptions: false,
     hasTimeout: false,
   },
+  endSetup: {
+    declaredIn: 'HelperCalls',
+    parameters: [],
+    hasOptions: false,
+    hasTimeout: false,
+  },
   checkSetup: {
     declaredIn: 'HelperCalls',
     parameters: ['suites', 'hook'],

@@ -288,7 +288,7 @@ def pytest_fixture_setup(
         running.reset_before_setup(_find_setup_ids(request, fixturedef.argnames))
     running.start_setup(str(id(fixturedef)))
     yield
-    running.start_setup(None)
+    running.end_setup()
 
 
 @pytest.hookimpl(trylast=True)

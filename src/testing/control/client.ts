@@ -23,13 +23,13 @@ import { stringifySchema } from '../helpers/encoding';
 import { stringifyExactly } from '../helpers/exact-json';
 import { createFaultHandle, createHoldHandle } from '../helpers/fault-handle';
 import type { TestHelpers } from '../helpers/types';
-import { TimeoutError, type TimeoutParts } from '../helpers/wait';
+import { StateError, TimeoutError, type TimeoutParts } from '../helpers/wait';
 import { METHODS } from '../method-table';
 import { PLUMBING, type WithPlumbing } from '../plumbing';
 import type { StateHelpers } from '../state/types';
 import type { BrokerControls, ClientSecurity } from '../types';
 import type { Info } from './api';
-import { API_VERSION, type Fields, RemoteError, STATUS } from './methods';
+import { API_VERSION, type Fields, STATUS } from './methods';
 import { createMessageHelpers } from './remote-messages';
 
 /** A broker or cluster in another process. */
@@ -206,7 +206,7 @@ async function send(endpoint: Endpoint, method: MethodName, fields: Fields): Pro
     case STATUS.timedOut:
       throw isTimeoutBody(body) ? new TimeoutError(body) : new Error(message);
     case STATUS.failed:
-      throw new RemoteError(message, readString(body, 'lastState'));
+      throw new StateError(message, readString(body, 'lastState'));
     default:
       throw new Error(message);
   }

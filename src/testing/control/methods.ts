@@ -19,21 +19,6 @@ export const STATUS = { invalidArgument: 400, failed: 409, timedOut: 504 } as co
 /** The parsed body of a request. Its symbol keys are internal options, such as KEEP_BYTES. */
 export type Fields = Record<string | symbol, unknown>;
 
-/** A client's error for `STATUS.failed`: the broker cannot do that in its current state. */
-export class RemoteError extends Error {
-  readonly #lastState: string;
-
-  constructor(message: string, lastState = message) {
-    super(message);
-    this.#lastState = lastState;
-  }
-
-  /** The message without any advice. */
-  get lastState(): string {
-    return this.#lastState;
-  }
-}
-
 /** The properties of a broker or cluster that `/info` reports. */
 export interface BrokerInfo
   extends Pick<Info, 'bootstrapServers' | 'clusterId' | 'security' | 'env' | 'waitTimeout'> {

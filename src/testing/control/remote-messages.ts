@@ -30,9 +30,8 @@ import type {
   ProduceOptions,
   TestHelpers,
 } from '../helpers/types';
-import { NotReadyError, TimeoutError } from '../helpers/wait';
+import { NotReadyError, StateError, TimeoutError } from '../helpers/wait';
 import { waitForMessages } from '../helpers/wait-for-messages';
-import { RemoteError } from './methods';
 import type { CompactDecoded, TypeTable } from './responses';
 
 type MessageHelpers = Pick<
@@ -106,7 +105,7 @@ function createMessageSource(call: Dispatch, waitTimeoutMs: number): MessageSour
       } catch (error) {
         // The wait that the test has called adds its own name, timeout and diagnosis.
         if (error instanceof TimeoutError) throw new NotReadyError(error.parts.lastState);
-        throw error instanceof RemoteError ? new NotReadyError(error.lastState) : error;
+        throw error instanceof StateError ? new NotReadyError(error.lastState) : error;
       }
     },
   };

@@ -18,7 +18,7 @@ import { check, integer } from '../helpers/arguments';
 import type { ReadMessage } from '../helpers/decoded';
 import { isClusterFailure, isInvalidArgument } from '../helpers/failures';
 import { mapValues } from '../helpers/map-values';
-import { NotAwaitedError, TimeoutError } from '../helpers/wait';
+import { StateError, TimeoutError } from '../helpers/wait';
 import { PLUMBING, type WithPlumbing } from '../plumbing';
 import type { Info } from './api';
 import {
@@ -184,7 +184,7 @@ function toHttpError(error: unknown, language: Language | undefined): unknown {
     const fields = mapValues({ ...error.parts }, (part) => formatText(part, language));
     return new HttpError(STATUS.timedOut, message, { fields });
   }
-  if (error instanceof NotAwaitedError) {
+  if (error instanceof StateError) {
     return new HttpError(STATUS.failed, message, { fields: { lastState: error.lastState } });
   }
   if (isClusterFailure(error)) return new HttpError(STATUS.failed, message);

@@ -63,7 +63,7 @@ import type {
   WaitForGroupOptions,
   WaitOptions,
 } from './types';
-import { formatList, NotAwaitedError, NotReadyError, onOwnLine, type Wait, waitFor } from './wait';
+import { formatList, NotReadyError, onOwnLine, StateError, type Wait, waitFor } from './wait';
 import { waitForGroup } from './wait-for-group';
 import { waitForMessages } from './wait-for-messages';
 
@@ -87,7 +87,7 @@ export interface HelperSettings {
 /** The omitted helpers have simpler types here: no overloads, and a fault id for a handle. */
 type PlainHelpers = Omit<TestHelpers, 'messages' | 'waitForMessages' | 'expectMessages' | 'inject'>;
 /** `LazyHelpers` has the omitted calls, which every test makes. */
-type LoadedCalls = Omit<HelperCalls, 'resetForReuse' | 'startSetup' | 'checkSetup'>;
+type LoadedCalls = Omit<HelperCalls, 'resetForReuse' | 'startSetup' | 'endSetup' | 'checkSetup'>;
 
 /** The helpers of one broker or cluster. `LazyHelpers` creates them on the first call. */
 export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
@@ -182,7 +182,7 @@ export class LocalHelpers implements PlainHelpers, LoadedCalls, MessageSource {
         if (!(error instanceof MissingPositionError)) throw error;
         const exists = this.#nodes.image.topicByName(topic) !== undefined;
         const advice = exists ? [] : [MISSING_TOPIC_ADVICE, this.diagnostics.describeWrites()];
-        throw new NotAwaitedError(error.message, advice);
+        throw new StateError([error.message, ...advice].join('\n'), error.message);
       }),
     );
     return await inTurns(this.clock, selectMessages(topic, messages, options));

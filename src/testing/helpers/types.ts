@@ -180,9 +180,11 @@ export interface HelperCalls {
   resetForReuse(): Promise<void>;
   /**
    * Marks the start of the hooks that run once for a suite, such as `beforeAll`. `suite` is any id,
-   * and `''` for a new broker. The setup ends at `checkSetup`, `startTest`, or the next such call.
+   * and `''` for a new broker.
    */
-  startSetup(suite?: string): Promise<void>;
+  startSetup(suite: string): Promise<void>;
+  /** Marks the end of the current setup. `startSetup`, `checkSetup` and `startTest` also end it. */
+  endSetup(): Promise<void>;
   /**
    * Rejects if the setup of one of `suites` has called `produce()`, and no `snapshot()` or
    * `reset()` in that setup has followed. The error recommends `hook`, such as `beforeEach`.

@@ -42,16 +42,16 @@ export class TimeoutError extends LocalizedError {
   }
 }
 
-/** A helper does not wait for a state that may still change, such as a missing topic. */
-export class NotAwaitedError extends OperatorError {
+/** A helper has failed because of a state that may still change, such as a missing topic. */
+export class StateError extends OperatorError {
   readonly #lastState: string;
 
-  constructor(lastState: string, advice: readonly string[]) {
-    super([lastState, ...advice].join('\n'));
+  constructor(message: string, lastState = message) {
+    super(message);
     this.#lastState = lastState;
   }
 
-  /** The message without the advice, for a caller that does wait. */
+  /** The message without any advice, for a caller that does wait. */
   get lastState(): string {
     return this.#lastState;
   }

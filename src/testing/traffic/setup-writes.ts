@@ -14,11 +14,15 @@ export class SetupWrites {
   /** A topic to which the setup of each suite has produced. */
   readonly #topicsBySuite = new Map<string, string>();
 
-  /** Begins the setup of a suite. Without a suite, it only ends the current setup. */
-  start(suite?: string): void {
+  /** Begins the setup of a suite, which ends the current one. */
+  start(suite: string): void {
     // A setup can run again, for example a fixture of pytest in another module.
-    if (suite !== undefined && suite !== this.#suite) this.#topicsBySuite.delete(suite);
+    if (suite !== this.#suite) this.#topicsBySuite.delete(suite);
     this.#suite = suite;
+  }
+
+  end(): void {
+    this.#suite = undefined;
   }
 
   /** Begins the setup of another test file or class, whose suites may have the same ids. */
@@ -40,7 +44,7 @@ export class SetupWrites {
 
   /** Ends the current setup, and throws OperatorError if that of one of `suites` has produced. */
   check(suites: readonly string[], hook: string): void {
-    this.#suite = undefined;
+    this.end();
     const topic = suites.map((suite) => this.#topicsBySuite.get(suite)).find(Boolean);
     if (topic === undefined) return;
     throw new OperatorError(

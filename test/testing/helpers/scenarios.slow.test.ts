@@ -75,6 +75,7 @@ test('the scenarios use every helper', () => {
     'checkRedelivered',
     'checkSetup',
     'diagnose',
+    'endSetup',
     'info',
     'prepareAssertion',
     'resetForReuse',

@@ -74,11 +74,16 @@ class RunnerBroker:
             with suppress(FailedError):
                 self.start_test(outer_suites, "each test")
 
-    def start_setup(self, suite: str | None) -> None:
-        """Marks the start of a setup that runs once for several tests. None marks its end."""
-        self.is_in_setup = suite is not None
+    def start_setup(self, suite: str) -> None:
+        """Marks the start of a setup that runs once for several tests."""
+        self.is_in_setup = True
         if self._resets:
             self.broker._call("startSetup", suite=suite)
+
+    def end_setup(self) -> None:
+        self.is_in_setup = False
+        if self._resets:
+            self.broker._call("endSetup")
 
     def start_test(self, suites: Iterable[str], hook: str) -> None:
         """Raises FailedError, which recommends `hook`, if a setup in `suites` has produced."""
