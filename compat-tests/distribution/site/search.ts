@@ -34,6 +34,8 @@ const ANSWER_BY_QUERY = {
   'connect from another container': 'guides/containers#connect-from-another-container',
   'seed messages from a file': 'guides/local-broker#seed-a-topic-with-messages-from-a-file',
   strict: 'reference/differences#strict-mode',
+  'Kafka UI': 'guides/connect#connect-kafka-ui-akhq-or-kafdrop',
+  AKHQ: 'guides/connect#connect-kafka-ui-akhq-or-kafdrop',
 
   // The user needs an example, and not only the rule.
   'match a header': 'guides/assertions#match-a-header-or-a-key',
