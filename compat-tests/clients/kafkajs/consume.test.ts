@@ -1,4 +1,5 @@
 import type { Consumer, ConsumerConfig } from 'kafkajs';
+import { captureWarnings } from '../../../test/support/warnings';
 import {
   collect,
   createTopic,
@@ -239,11 +240,13 @@ test('batches are processed as a whole, and their offsets are resolved one by on
 
 test('subscribing to a missing topic creates it', async () => {
   const topic = unique('not-yet');
-  const reader = await consumer({ groupId: unique('group') }, topic);
-  setup.atStop(() => reader.disconnect());
-  const got = collect(reader, 1);
-  await send(topic, ['first']);
-  expect((await got)[0]).toMatchObject({ topic, value: 'first', offset: '0' });
+  await captureWarnings(async () => {
+    const reader = await consumer({ groupId: unique('group') }, topic);
+    setup.atStop(() => reader.disconnect());
+    const got = collect(reader, 1);
+    await send(topic, ['first']);
+    expect((await got)[0]).toMatchObject({ topic, value: 'first', offset: '0' });
+  });
 });
 
 test('a consumer can subscribe to a pattern', async () => {

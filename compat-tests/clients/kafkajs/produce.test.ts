@@ -8,6 +8,7 @@ import {
   type ProducerConfig,
 } from 'kafkajs';
 import { compress, decompress } from '../../../src/protocol/records/compression/compression';
+import { captureWarnings } from '../../../test/support/warnings';
 import { collect, createTopic, type Setup, setUp, unexpected, unique } from './support';
 
 let setup: Setup;
@@ -80,8 +81,10 @@ test('the response contains the partition and base offset of each batch', async 
 test('the first send creates a missing topic', async () => {
   const topic = unique('auto');
   const sender = await producer();
-  const [answer] = await sender.send({ topic, messages: [{ value: 'first' }] });
-  expect(answer).toMatchObject({ topicName: topic, errorCode: 0, baseOffset: '0' });
+  await captureWarnings(async () => {
+    const [answer] = await sender.send({ topic, messages: [{ value: 'first' }] });
+    expect(answer).toMatchObject({ topicName: topic, errorCode: 0, baseOffset: '0' });
+  });
 });
 
 test('a producer that may not create topics gets an error for a missing topic', async () => {

@@ -53,8 +53,7 @@ async function produce({ brokers }: RunningBroker, topic: string, value: string)
   const retry = { retries: 0 };
   const producer = new Kafka({ brokers, logLevel: logLevel.NOTHING, retry }).producer();
   await producer.connect();
-  await producer.send({ topic, messages: [{ value }] });
-  await producer.disconnect();
+  await producer.send({ topic, messages: [{ value }] }).finally(() => producer.disconnect());
 }
 
 describe('a broker in this process', () => {

@@ -67,6 +67,7 @@ describe.each(['in this process', 'over the control port'])('%s, with TLS and AC
   });
 
   test('only committed messages count, unless told otherwise', async () => {
+    await broker.createTopics([topic]);
     const producer = await producerOf(broker, { transactionalId: topic });
     for (const end of ['abort', 'commit', 'open'] as const) {
       const transaction = await producer.transaction();
@@ -107,13 +108,14 @@ describe.each(['in this process', 'over the control port'])('%s, with TLS and AC
   });
 
   test('a fault ends when its handle is removed, and never hits the helpers', async () => {
+    await broker.createTopics([topic]);
     const producer = await producerOf(broker);
     const send = () => producer.send({ topic, messages: withValues('client') });
     const fault = await helpers.inject({ api: 'Produce', error: 'MESSAGE_TOO_LARGE' });
     await expect(send()).rejects.toMatchObject({ type: 'MESSAGE_TOO_LARGE' });
     await helpers.produce(topic, withValues('helper'));
     await fault.remove();
-    await helpers.inject({ api: 'Produce', error: 'MESSAGE_TOO_LARGE' }).remove();
+    await helpers.inject({ api: 'Produce', error: 'MESSAGE_TOO_LARGE', optional: true }).remove();
     await helpers.inject({ api: 'Produce', nth: 1, resetConnection: true });
     await send();
     expect(valuesOf(await helpers.messages(topic))).toEqual(['helper', 'client']);
@@ -219,6 +221,7 @@ describe('lag', () => {
   });
 
   test('counts neither markers nor aborted messages', async () => {
+    await broker.createTopics([topic]);
     const producer = await producerOf(broker, { transactionalId: topic });
     for (const end of ['commit', 'abort'] as const) {
       const transaction = await producer.transaction();
@@ -234,6 +237,7 @@ describe('lag', () => {
 });
 
 test('the journal has the requests of clients, but no credentials and no records', async () => {
+  await broker.createTopics([topic]);
   await (await producerOf(broker)).send({ topic, messages: withValues('a-secret') });
   expect(await broker.requests({ api: 'Produce', topic })).toMatchObject([
     { clientId: 'shop', node: 1, topics: [topic], error: null },

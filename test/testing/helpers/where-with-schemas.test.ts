@@ -1,9 +1,11 @@
 /** What `where` finds and rejects in records with a schema. */
+
 import type { MessagePattern, MessagesOptions } from '../../../src';
 import type { ReadMessage } from '../../../src/testing/helpers/decoded';
 import { checkMessagesOptions, selectMessages } from '../../../src/testing/helpers/messages';
 import type { SchemaType } from '../../../src/tools/schemas/formats/format';
 import { createSchemaDecoder, JOBS } from '../../../src/tools/schemas/formats/jobs';
+import { captureWarnings } from '../../support/warnings';
 
 const PLAIN = { key: null, headers: {}, partition: 0, offset: 0, timestamp: 0 };
 
@@ -204,11 +206,14 @@ test('a string can stand for the whole JSON of a record', () => {
   }
 });
 
-test('plain JSON among the records does not hide a mistake', () => {
+test('plain JSON among the records does not hide a mistake', async () => {
   const mixed = [MESSAGES.avro, plain({ id: 15 })];
   expect(() => count(mixed, { state: 'PAYED' })).toThrow('one of "NEW"');
   expect(() => count(mixed, { id: '15' })).toThrow('value.id is 15 in a message');
-  expect(count([MESSAGES.avro, plain({ id: 'a' })], { id: 'b' })).toBe(0);
+  const warnings = await captureWarnings(() => {
+    expect(count([MESSAGES.avro, plain({ id: 'a' })], { id: 'b' })).toBe(0);
+  });
+  expect(warnings).toContain("value.id is an integer in the schema, and never 'b'");
 });
 
 describe('without a schema', () => {
