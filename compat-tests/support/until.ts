@@ -1,10 +1,13 @@
 /** Waits for a condition in real time. */
 import { setTimeout as sleep } from 'node:timers/promises';
 
+const MIN_PAUSE_MS = 5;
+const MAX_PAUSE_MS = 100;
+
 interface Pace {
   /** The default is two minutes, because the machine may be busy. */
   readonly timeoutMs?: number;
-  /** The pause between two attempts. The default is 100 ms. */
+  /** The pause between two attempts. By default it grows with the wait, up to 100 ms. */
   readonly intervalMs?: number;
 }
 
@@ -21,19 +24,20 @@ export async function until<Result>(
   attempt: () => Result | undefined | false | Promise<Result | undefined | false>,
   options: UntilOptions = {},
 ): Promise<Result> {
-  const { timeoutMs = 120_000, intervalMs = 100 } = options;
+  const { timeoutMs = 120_000, intervalMs } = options;
   const { describeTimeout = () => `timed out waiting for ${attempt}` } = options;
-  const deadlineMs = performance.now() + timeoutMs;
+  const startMs = performance.now();
   for (;;) {
     const result = await attempt();
     if (result !== undefined && result !== false) return result;
-    if (performance.now() >= deadlineMs) throw new Error(await describeTimeout());
-    await sleep(intervalMs);
+    const waitedMs = performance.now() - startMs;
+    if (waitedMs >= timeoutMs) throw new Error(await describeTimeout());
+    await sleep(intervalMs ?? Math.min(MIN_PAUSE_MS + waitedMs / 10, MAX_PAUSE_MS));
   }
 }
 
 /** Repeats `action` until it does not throw. After the timeout, rejects with its last error. */
-export async function eventually<Result>(
+export async function untilNoError<Result>(
   action: () => Result | Promise<Result>,
   pace: Pace = {},
 ): Promise<Result> {

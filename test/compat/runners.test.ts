@@ -13,7 +13,7 @@ import { Server } from '../../compat-tests/support/process';
 import { runSuites } from '../../compat-tests/support/runner';
 import type { AnySuite, Counts, OwnBrokersSuite } from '../../compat-tests/support/suite';
 import { TEST_TIMEOUT_MS } from '../../compat-tests/support/timeout';
-import { eventually, until } from '../../compat-tests/support/until';
+import { until, untilNoError } from '../../compat-tests/support/until';
 import { ROOT } from '../support/root';
 import { skipOnWindows } from '../support/skip';
 
@@ -257,13 +257,13 @@ describe('waiting for a condition', () => {
     await expect(until(() => false, options)).rejects.toThrow('too late');
   });
 
-  test('eventually repeats an action that throws, and accepts any result', async () => {
+  test('untilNoError repeats an action that throws, and accepts any result', async () => {
     const action = jest.fn().mockImplementationOnce(broken).mockReturnValue(false);
-    expect(await eventually(action, AT_ONCE)).toBe(false);
+    expect(await untilNoError(action, AT_ONCE)).toBe(false);
   });
 
-  test('eventually ends with the error of the action after its timeout', async () => {
-    await expect(eventually(broken, { timeoutMs: 0 })).rejects.toThrow('it broke');
+  test('untilNoError ends with the error of the action after its timeout', async () => {
+    await expect(untilNoError(broken, { timeoutMs: 0 })).rejects.toThrow('it broke');
   });
 });
 

@@ -21,7 +21,7 @@ import { createCa, createCertificate, openssl } from '../../support/certificates
 import { freePort } from '../../support/free-port';
 import { formatOttla, startOttlaNode } from '../../support/ottla';
 import { runOrThrow, type Server } from '../../support/process';
-import { eventually } from '../../support/until';
+import { untilNoError } from '../../support/until';
 
 export interface MixedSecurity {
   readonly controller: 'Kafka' | 'ottla';
@@ -157,7 +157,7 @@ async function replicate(ports: readonly number[], ca: string): Promise<void> {
   };
   await admin.createAcls({ acl: [acl] });
   // Kafka applies the ACL a little later.
-  strictEqual((await eventually(send)).length, 2);
+  strictEqual((await untilNoError(send)).length, 2);
   await Promise.all([admin.disconnect(), alice.disconnect()]);
 }
 

@@ -5,7 +5,7 @@ import { StreamsGroupHeartbeat } from '../../../src/protocol/apis/streams-group-
 import { Errors } from '../../../src/protocol/errors';
 import { kafkaTool } from '../../support/apache-kafka';
 import { TopicClient } from '../../support/topic-client';
-import { eventually } from '../../support/until';
+import { untilNoError } from '../../support/until';
 
 const TIMEOUT_MS = 120_000;
 const SHARE_GROUPS = 'consumer.group.ShareGroupCommand';
@@ -63,9 +63,9 @@ async function useStreamsTool(server: string): Promise<void> {
     memberEpoch = response.memberEpoch;
     return response;
   };
-  await eventually(() => heartbeat(JOIN));
+  await untilNoError(() => heartbeat(JOIN));
   const groups = toolOf(server, STREAMS_GROUPS, '--group counter');
-  await eventually(async () => {
+  await untilNoError(async () => {
     await heartbeat({});
     await groups.prints('--describe --state', /^counter localhost:\d+ \(1\) sticky Stable 1$/m);
   });
@@ -106,7 +106,7 @@ async function useStreamsTool(server: string): Promise<void> {
     '--delete --delete-all-internal-topics',
     /streams groups \('counter'\) was successful/,
   );
-  await eventually(async () => ok(!(await topics.run('--list')).includes('counter-store')));
+  await untilNoError(async () => ok(!(await topics.run('--list')).includes('counter-store')));
 }
 
 const JOIN = {
@@ -141,7 +141,7 @@ const JOIN = {
 async function fill(topic: TopicClient, ...values: string[]): Promise<void> {
   await topic.create();
   // Kafka responds before the partitions have their leader.
-  await eventually(() => topic.countPartitionsWith(''));
+  await untilNoError(() => topic.countPartitionsWith(''));
   for (const value of values) await topic.writeToAll(value);
 }
 

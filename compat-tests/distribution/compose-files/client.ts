@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { type ISocketFactory, Kafka, logLevel, Partitioners, type SASLOptions } from 'kafkajs';
-import { eventually } from '../../support/until';
+import { untilNoError } from '../../support/until';
 
 export interface Login {
   readonly mechanism: 'plain' | 'scram-sha-256' | 'scram-sha-512' | 'oauthbearer';
@@ -88,7 +88,7 @@ async function useAs(task: Task, login: Login | undefined): Promise<Outcome> {
   const consumer = kafka.consumer({ groupId: topic, maxWaitTimeInMs: 200 });
   try {
     await admin.connect();
-    await eventually(async () => {
+    await untilNoError(async () => {
       const { brokers } = await admin.describeCluster();
       if (brokers.length === task.brokers) return;
       throw new Error(`the cluster has ${brokers.length} of ${task.brokers} brokers`);
@@ -103,7 +103,7 @@ async function useAs(task: Task, login: Login | undefined): Promise<Outcome> {
     });
     await consumer.subscribe({ topic, fromBeginning: true });
     await consumer.run({ eachMessage: async ({ partition }) => void missing.delete(partition) });
-    await eventually(async () => {
+    await untilNoError(async () => {
       if (missing.size > 0) throw new Error('the group did not get the records');
     });
     return { topics: await admin.listTopics() };

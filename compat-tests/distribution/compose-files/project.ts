@@ -3,7 +3,7 @@ import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { dockerArgsToEmpty } from '../../support/mounted-dir';
 import { run, runOrThrow } from '../../support/process';
-import { eventually, until } from '../../support/until';
+import { until, untilNoError } from '../../support/until';
 import { type Outcome, type Task, useClusters } from './client';
 import {
   attemptsOf,
@@ -138,7 +138,7 @@ export class Project {
           .map((attempt) => ({ ...attempt, isLocal: place !== 'network', brokers: size }));
         const pace = { timeoutMs: 30_000, intervalMs: 1000 };
         // Without a health check, nothing says when the broker listens.
-        const outcomes = await eventually(() => this.#use(place, container, tasks), pace).catch(
+        const outcomes = await untilNoError(() => this.#use(place, container, tasks), pace).catch(
           async ({ message }: Error) => {
             await this.#waitingFor(await this.#containers());
             throw new Error(`client (${place}): ${message}`);

@@ -14,7 +14,7 @@ import { LocalCluster } from '../../support/local-cluster';
 import { COMMAND, formatOttla, startOttlaNode, temporaryDir } from '../../support/ottla';
 import { run, runOrThrow } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
-import { eventually } from '../../support/until';
+import { untilNoError } from '../../support/until';
 import { missingPrometheus, Prometheus, programOf, RULES } from './prometheus';
 
 const TOKEN = 'token-of-the-test';
@@ -196,7 +196,7 @@ async function hasAllData({ prometheus }: Monitored): Promise<void> {
     'ottla_consumergroup_lag_seconds{consumergroup="behind"}',
   ].map((query) => `${query} > 0`);
   for (const query of [...mustRise, ...dashboardQueries(), ...names]) {
-    await eventually(async () => {
+    await untilNoError(async () => {
       const samples = await prometheus.query(query);
       ok(
         samples.some(({ value }) => Number.isFinite(value)),
@@ -238,7 +238,7 @@ async function countsOnce({ prometheus }: Monitored, brokers = 3): Promise<void>
     'sum(kafka_server_brokertopicmetrics_failedproducerequests_total)': 0,
     'count(kafka_consumergroup_members)': 4,
   };
-  await eventually(async () => {
+  await untilNoError(async () => {
     for (const [query, value] of Object.entries(expected)) {
       strictEqual((await prometheus.query(query))[0]?.value, value, query);
     }
@@ -252,7 +252,7 @@ async function hasExactLag({ cluster, prometheus }: Monitored): Promise<void> {
     partitions: { partition: number; lag: number }[];
   };
   strictEqual(described.lag, 39);
-  await eventually(async () => {
+  await untilNoError(async () => {
     const lags = await prometheus.query('kafka_consumergroup_lag{consumergroup="behind"}');
     deepStrictEqual(
       new Map(lags.map(({ labels, value }) => [Number(labels.partition), value])),
@@ -280,9 +280,9 @@ async function alerts(monitored: Monitored): Promise<void> {
       ({ labels }) => labels.alertname,
     );
   await monitored.stopLoad();
-  await eventually(async () => deepStrictEqual(await firing(), []));
+  await untilNoError(async () => deepStrictEqual(await firing(), []));
   await monitored.cluster.killNode(1);
-  await eventually(async () =>
+  await untilNoError(async () =>
     ok((await firing()).includes('UnderReplicatedPartitions'), 'no alert'),
   );
   await countsOnce(monitored, 2);
@@ -306,7 +306,7 @@ async function scrapeController(): Promise<void> {
   await formatOttla(file, 'MkU3OEVBNTcwNTJENDM2Qg');
   const server = await startOttlaNode(file);
   try {
-    await eventually(async () => {
+    await untilNoError(async () => {
       const all = await scrape({ httpUrl: httpUrlOf(server.stdout) });
       deepStrictEqual(valuesOf(all, 'kafka_controller_kafkacontroller_activecontrollercount'), [1]);
       deepStrictEqual(valuesOf(all, 'kafka_server_raftmetrics_current_leader'), [1]);

@@ -10,7 +10,7 @@ import { freePort, reserve } from '../../support/free-port';
 import { temporaryDir } from '../../support/ottla';
 import { isInstalled, Server } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
-import { eventually } from '../../support/until';
+import { untilNoError } from '../../support/until';
 
 interface Step {
   readonly script: string;
@@ -97,7 +97,7 @@ async function checkStep(shell: Server, { script, expectedOutput }: Step): Promi
   }
   // Rebalances, elections and compaction finish in the background, so the page tells the reader to
   // look again.
-  await eventually(compareOutput);
+  await untilNoError(compareOutput);
 }
 
 /** Returns the standard output. The script cannot read the input that is meant for the shell. */
