@@ -157,9 +157,23 @@ export function mainListener<Listener extends Endpoint>(
   advertised: readonly Endpoint[],
   interBrokerName: string,
 ): Listener | undefined {
-  const local = clients.filter(({ name }) =>
-    advertised.some((one) => one.name === name && isLoopback(one.host)),
-  );
-  const candidates = local.length > 0 ? local : clients;
-  return candidates.find(({ name }) => name !== interBrokerName) ?? candidates[0];
+  const candidates = prefer(clients, ({ name }) => isLoopback(named(advertised, name)?.host ?? ''));
+  return prefer(candidates, ({ name }) => name !== interBrokerName)[0];
+}
+
+/** The main listener among those that are advertised on loopback, and need no login or TLS. */
+export function findPlaintextListener<Listener extends Endpoint>(
+  clients: readonly Listener[],
+  plan: NodePlan,
+): Listener | undefined {
+  const advertised = plan.advertised.length > 0 ? plan.advertised : plan.listeners;
+  const candidates = clients
+    .filter(({ name }) => isLoopback(named(advertised, name)?.host ?? ''))
+    .filter(({ name }) => protocolOf(plan, name) === 'PLAINTEXT');
+  return mainListener(candidates, advertised, interBrokerName(plan));
+}
+
+/** Returns the items that match, or all of them if none does. */
+export function prefer<Item>(items: readonly Item[], matches: (item: Item) => boolean) {
+  return items.some(matches) ? items.filter(matches) : items;
 }

@@ -6,7 +6,14 @@
 import { isIP } from 'node:net';
 import { ANY_FREE_PORT, isLoopback } from '../../base/addresses';
 import { withDefaultListener } from '../../broker/plan/complete-plans';
-import { interBrokerName, type NodePlan, named } from '../../broker/plan/node-plan';
+import {
+  findPlaintextListener,
+  interBrokerName,
+  mainListener,
+  type NodePlan,
+  named,
+  prefer,
+} from '../../broker/plan/node-plan';
 import { addressesOf, isThisMachine } from '../../platform/network/host-names';
 import { type Endpoint, isWildcardAddress } from '../../settings/listeners';
 import type { ComposeNode } from './brokers';
@@ -34,6 +41,7 @@ interface Listener extends Endpoint {
 interface Placement {
   readonly services: readonly Service[];
   readonly isSingleNode: boolean;
+  readonly prefersPlaintext: boolean;
   /** The ports of this machine that listeners have taken so far. */
   readonly takenPorts: Set<number>;
 }
@@ -45,8 +53,6 @@ const DOCKER_HOST =
   /(\.(docker|containers|lima|minikube|orb|rancher-desktop)\.internal|^docker\.for\..*)$/;
 /** Such an address usually belongs to Docker's bridge, or to the machine of the file's author. */
 const PRIVATE_ADDRESS = /^(10|172\.(1[6-9]|2\d|3[01])|192\.168|169\.254)\.[\d.]+$/;
-/** Ranks the candidates for the main listener. Each criterion outweighs all later ones together. */
-const WEIGHTS = { advertised: 16, published: 8, loopback: 4, externalHost: 2, clientsOnly: 1 };
 
 /**
  * Gives the listeners of all nodes their addresses on this machine. A listener whose port is
@@ -56,9 +62,10 @@ const WEIGHTS = { advertised: 16, published: 8, loopback: 4, externalHost: 2, cl
 export async function placeNodes(
   nodes: readonly ComposeNode[],
   services: readonly Service[],
+  prefersPlaintext: boolean,
 ): Promise<PlacedNode[]> {
   const takenPorts = collectPublishedPorts(nodes);
-  const placement = { services, isSingleNode: nodes.length === 1, takenPorts };
+  const placement = { services, isSingleNode: nodes.length === 1, prefersPlaintext, takenPorts };
   const placedNodes: PlacedNode[] = [];
   // The nodes go one by one, so that the earlier one gets a port that two of them prefer.
   for (const node of nodes) placedNodes.push(await placeNode(node, placement));
@@ -130,7 +137,7 @@ function chooseBinding(
 
 async function placeNode(node: ComposeNode, placement: Placement): Promise<PlacedNode> {
   const listeners = describeListeners(node);
-  const mainListener = chooseMainListener(listeners, placement.services);
+  const main = chooseMainListener(listeners, node.plan, placement);
   const boundEndpoints: Endpoint[] = [];
   const advertisedEndpoints: Endpoint[] = [];
   const notes = [...node.notes];
@@ -141,7 +148,7 @@ async function placeNode(node: ComposeNode, placement: Placement): Promise<Place
     const bound = { name: listener.name, port, host };
     boundEndpoints.push(bound);
 
-    const isMain = listener === mainListener;
+    const isMain = listener === main;
     const { endpoint, note } = await chooseAdvertisedEndpoint(
       listener,
       { bound, isMain },
@@ -155,28 +162,27 @@ async function placeNode(node: ComposeNode, placement: Placement): Promise<Place
   const unboundEndpoints = node.plan.advertised.filter(({ name }) => !named(boundEndpoints, name));
   const advertised = [...advertisedEndpoints, ...unboundEndpoints];
   const plan = { ...node.plan, listeners: boundEndpoints, advertised };
-  return { ...node, plan, notes, mainListener: mainListener?.name };
+  return { ...node, plan, notes, mainListener: main?.name };
 }
 
 /** Returns the listener that the author of the file most likely intended for this machine. */
 function chooseMainListener(
   listeners: readonly Listener[],
-  services: readonly Service[],
+  plan: NodePlan,
+  { services, prefersPlaintext }: Placement,
 ): Listener | undefined {
-  const candidates = listeners.filter(({ isForControllers }) => !isForControllers);
-  candidates.sort((left, right) => scoreListener(right, services) - scoreListener(left, services));
-  return candidates[0];
-}
+  const clients = listeners.filter(({ isForControllers }) => !isForControllers);
+  const isPublished = ({ published }: Listener) => published !== undefined;
+  const plaintextListener = findPlaintextListener(clients.filter(isPublished), plan);
+  if (prefersPlaintext && plaintextListener?.advertised !== undefined) return plaintextListener;
 
-function scoreListener(listener: Listener, services: readonly Service[]): number {
-  const advertisedHost = listener.advertised?.host ?? '';
-  let score = 0;
-  if (listener.advertised !== undefined) score += WEIGHTS.advertised;
-  if (listener.published !== undefined) score += WEIGHTS.published;
-  if (isLoopback(advertisedHost)) score += WEIGHTS.loopback;
-  if (!isMachineOrContainer(advertisedHost, services)) score += WEIGHTS.externalHost;
-  if (!listener.isForBrokers) score += WEIGHTS.clientsOnly;
-  return score;
+  let candidates = prefer(clients, ({ advertised }) => advertised !== undefined);
+  candidates = prefer(candidates, isPublished);
+  candidates = prefer(candidates, ({ advertised }) => {
+    const host = advertised?.host ?? '';
+    return isLoopback(host) || !isMachineOrContainer(host, services);
+  });
+  return mainListener(candidates, plan.advertised, interBrokerName(plan));
 }
 
 /** Returns the host to listen on. An empty one means all interfaces. */

@@ -48,6 +48,7 @@ interface ComposeOptions {
   readonly variableOverrides: Variables;
   /** Whether `--set` replaces the listeners of the file. */
   readonly hasListenersFlag: boolean;
+  readonly prefersPlaintext: boolean;
   /** Applies the option `topics` to the topics that the file creates in one cluster. */
   readonly mergeTopics: (fileTopics: readonly PlannedTopic[]) => PlannedTopic[];
 }
@@ -70,7 +71,7 @@ export async function readCompose(
       const notes = checkScripts(node, otherServices, options.hasListenersFlag);
       return { ...node, notes: [...node.notes, ...notes] };
     });
-    const placedNodes = await placeNodes(containerNodes, services);
+    const placedNodes = await placeNodes(containerNodes, services, options.prefersPlaintext);
     return placeRegistries(placedNodes, services);
   });
   const serviceTopics = services.map((service) =>

@@ -29,7 +29,7 @@ import {
   type NodeSetup,
 } from '../../testing/embed/node-setup';
 import { keepSharedSettings } from '../../testing/embed/plan-cluster';
-import { planNodes, resolveSettings } from '../../testing/embed/plan-nodes';
+import { planNodes, prefersPlaintext, resolveSettings } from '../../testing/embed/plan-nodes';
 import { planTopics } from '../../testing/embed/plan-topics';
 import { collectSettings, listPorts } from '../../testing/options/values';
 import type * as Access from '../../tools/endpoints/registry-access';
@@ -70,7 +70,7 @@ export function readComposeFile(
   const hasListenersFlag = collectSettings(options).has('listeners');
   const mergeTopics = (topics: NodePlan['topics']) => planTopics(options.topics, topics);
   const composeOptions = { shellVariables, variableOverrides, hasListenersFlag, mergeTopics };
-  return readCompose(file, composeOptions, log);
+  return readCompose(file, { ...composeOptions, prefersPlaintext: prefersPlaintext(options) }, log);
 }
 
 /**

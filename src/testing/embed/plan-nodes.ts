@@ -5,7 +5,7 @@
  * Every start loads this file, so it requires the code for rarer options only where they are used.
  */
 import { resolve } from 'node:path';
-import { ANY_FREE_PORT, DEFAULT_PORT } from '../../base/addresses';
+import { ANY_FREE_PORT, DEFAULT_PORT, isLoopback } from '../../base/addresses';
 import { adviseDataDir } from '../../base/dir-locked-error';
 import { OperatorError } from '../../base/operator-error';
 import { nodeIdOf } from '../../broker/format/existing-dir';
@@ -13,6 +13,7 @@ import { isSingleNodeCluster } from '../../broker/format/log-dirs';
 import { completeSingleNode, withDefaultListener } from '../../broker/plan/complete-plans';
 import {
   clientListeners,
+  findPlaintextListener,
   hasOtherNodes,
   type NodePlan,
   planOf,
@@ -26,7 +27,7 @@ import { ConfigProviders } from '../../settings/config-providers';
 import { type Use, withFastDefaults } from '../../settings/differences';
 import { merge, overridesSetting } from '../../settings/merge';
 import { type Properties, Settings } from '../../settings/settings';
-import { collectSettings, listPorts } from '../options/values';
+import { collectSettings, listPorts, parseUsers } from '../options/values';
 import type * as AddressOptions from './address-options';
 import {
   DEFAULT_DIR,
@@ -76,6 +77,17 @@ export function resolveSettings(
   return providers.resolveAll(settings);
 }
 
+/**
+ * Whether applications get the plaintext listener of a source that also has a secured one. They do
+ * not if the options secure or replace the listeners, or would open that one to other machines.
+ */
+export function prefersPlaintext(options: NodeOptions): boolean {
+  const { users, usersFile, tls, host = 'localhost', advertisedHost = 'localhost' } = options;
+  if (parseUsers(users).size > 0 || usersFile !== undefined || tls) return false;
+  if (collectSettings(options).has('listeners')) return false;
+  return isLoopback(host) && isLoopback(advertisedHost);
+}
+
 function planSingleNode(
   options: NodeOptions,
   source: Source,
@@ -95,16 +107,19 @@ function planSingleNode(
   const isCompleteFile = isComplete && source.fileSettings !== undefined;
   if (!isCompleteFile) plan = withDefaults(plan, [['log.dirs', resolve(DEFAULT_DIR)]]);
 
+  let { mainListener } = source;
+  if (prefersPlaintext(options)) {
+    mainListener ??= findPlaintextListener(clientListeners(plan), plan)?.name;
+  }
   const hasAddresses = isComplete || plan.listeners.length > 0 || plan.advertised.length > 0;
   if (!isComplete) plan = addSingleNodeDefaults(plan, options, source, platform);
   plan = hasAddresses
-    ? overrideAddresses(plan, options, source, overrides)
+    ? overrideAddresses(plan, options, mainListener, overrides)
     : advertiseDefaultListener(plan, options);
   checkHasNoOtherNodes(plan, options);
 
-  const { variables, mainListener } = source;
   const explainError = isDirFromSettings ? undefined : adviseDataDir;
-  return { plan, localHost, variables, mainListener, explainError };
+  return { plan, localHost, variables: source.variables, mainListener, explainError };
 }
 
 function addSingleNodeDefaults(
@@ -141,7 +156,7 @@ function advertiseDefaultListener(plan: NodePlan, { advertisedHost: host }: Node
 function overrideAddresses(
   plan: NodePlan,
   options: NodeOptions,
-  { mainListener }: Source,
+  mainListener: string | undefined,
   overrides: Properties,
 ): NodePlan {
   const { host, advertisedHost } = options;
