@@ -74,10 +74,14 @@ export async function placeNodes(
 
 /**
  * Binds each listener that is advertised as `localhost` to loopback, even if Docker would publish
- * its port. Other machines could not use it anyway.
+ * its port. Other machines could not use it anyway. `staysOpen` exempts listeners by name.
  */
-export function restrictToLoopback(plan: NodePlan): NodePlan {
+export function restrictToLoopback(
+  plan: NodePlan,
+  staysOpen?: (name: string) => boolean,
+): NodePlan {
   const listeners = plan.listeners.map((listener) => {
+    if (staysOpen?.(listener.name)) return listener;
     const advertisedHost = named(plan.advertised, listener.name)?.host ?? 'localhost';
     if (!isLoopback(advertisedHost) || isLoopback(listener.host)) return listener;
     // Binding `localhost` also serves the clients that try the IPv6 loopback address.

@@ -11,6 +11,7 @@ import {
   hasOtherNodes,
   isBroker,
   type NodePlan,
+  named,
   toSettings,
   withoutSettings,
   withSettings,
@@ -149,22 +150,26 @@ async function planSingleNode(
   const { variables, mainListener } = node;
   const joinsOtherNodes = hasOtherNodes(node.plan);
   // The bootstrap server of a single node is the container, which would now look like another node.
-  const filePlan = joinsOtherNodes
+  let filePlan = joinsOtherNodes
     ? await adaptToHost(node.plan, platform.log)
     : { ...node.plan, bootstrapServers: [] };
+  const settings = collectSettings(options);
+  // `host` and `advertisedHost` can open only the main listener.
+  if (!joinsOtherNodes && !settings.has('advertised.listeners')) {
+    filePlan = restrictToLoopback(filePlan, (name) => name === mainListener);
+  }
   const source = { plan: filePlan, variables, mainListener, usesKafkaDefaults: true };
   const [{ plan, localHost, explainError }] = await planNodes(options, platform, source);
-  const plannedNode = { ...node, plan, localHost, explainError };
-  if (joinsOtherNodes) return { nodes: [plannedNode], brokerCount: Number.POSITIVE_INFINITY };
 
-  const settings = collectSettings(options);
-  const hasExplicitHosts =
-    options.host !== undefined ||
-    options.advertisedHost !== undefined ||
-    settings.has('listeners') ||
-    settings.has('advertised.listeners');
-  if (!hasExplicitHosts) plannedNode.plan = restrictToLoopback(plan);
-  return { nodes: [plannedNode], brokerCount: 1 };
+  const staysOpen = (name: string): boolean => {
+    if (settings.has('listeners')) return true;
+    if (name === mainListener && options.host !== undefined) return true;
+    // Other nodes reach these listeners at an address that `advertised.listeners` does not decide.
+    const isAdvertised = named(plan.advertised, name) !== undefined;
+    return joinsOtherNodes && (plan.controllerNames.includes(name) || !isAdvertised);
+  };
+  const nodes = [{ ...node, plan: restrictToLoopback(plan, staysOpen), localHost, explainError }];
+  return { nodes, brokerCount: joinsOtherNodes ? Number.POSITIVE_INFINITY : 1 };
 }
 
 /** The file has planned these nodes already, so the options only override what they name. */
