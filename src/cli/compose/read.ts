@@ -6,6 +6,7 @@ import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import { isBroker, type PlannedTopic } from '../../broker/plan/node-plan';
+import { createLogger } from '../../platform/logging/logger';
 import type { Logger } from '../../platform/platform';
 import { ExitError, USAGE } from '../shared/output';
 import { type PlacedNode, placeNodes } from './addresses';
@@ -18,7 +19,7 @@ import {
   runsRegistry,
 } from './brokers';
 import { readServices, type Service } from './file';
-import { placeRegistries } from './registries';
+import { placeRegistries, type ServiceNotes } from './registries';
 import { checkScripts } from './script-checks';
 import { findCreatedTopics, type ServiceTopics } from './topics';
 import type { Variables } from './variables';
@@ -65,9 +66,10 @@ export async function readCompose(
   const services = readActiveServices(file, options.shellVariables);
   const brokers = findBrokers(services);
   const otherServices = services.filter((service) => !brokers.includes(service));
+  const brokerLog = dropRepeatedLines(log);
   const { nodes, registryNotes } = await withFileContext(file, async () => {
     const containerNodes = brokers.map((service) => {
-      const node = readNode(service, options.variableOverrides, log);
+      const node = readNode(service, options.variableOverrides, brokerLog);
       const notes = checkScripts(node, otherServices, options.hasListenersFlag);
       return { ...node, notes: [...node.notes, ...notes] };
     });
@@ -92,7 +94,7 @@ export async function readCompose(
     return note === undefined ? [] : [{ service, notes: [note] }];
   });
   const reports = [...nodes, ...registryNotes, ...scriptNotes, ...serviceTopics];
-  const notes = reports.flatMap((report) => formatServiceNotes(report.service, report.notes));
+  const notes = formatServiceNotes(reports);
   const clientNames = findContainerClients(serviceTopics, nodes).map(({ name }) => name);
   if (clientNames.length > 0) {
     notes.push(
@@ -108,9 +110,24 @@ export async function readCompose(
   };
 }
 
-/** Prefixes each note with the name of its service. */
-export function formatServiceNotes({ name }: Service, notes: readonly string[]): string[] {
-  return notes.map((note) => `service ${name}: ${note}`);
+/** Returns each note once, after the names of all services that have it. */
+export function formatServiceNotes(reports: readonly ServiceNotes[]): string[] {
+  const distinctNotes = new Set(reports.flatMap(({ notes }) => notes));
+  return [...distinctNotes].map((note) => {
+    const matches = reports.filter(({ notes }) => notes.includes(note));
+    const names = new Set(matches.map(({ service }) => service.name));
+    return `${names.size === 1 ? 'service' : 'services'} ${[...names].join(', ')}: ${note}`;
+  });
+}
+
+/** The brokers of a file usually have the same variables, which cause the same warnings. */
+function dropRepeatedLines(log: Logger): Logger {
+  const lines = new Set<string>();
+  return createLogger((level, event, fields) => {
+    const line = JSON.stringify([event, fields]);
+    if (!lines.has(line)) log.log(level, event, fields);
+    lines.add(line);
+  });
 }
 
 /** Runs `work`, and turns an OperatorError into an ExitError that names the file. */

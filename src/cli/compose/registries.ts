@@ -17,7 +17,7 @@ import { findHostBindings, type HostBinding } from './ports';
 
 type RegistrySettings = Map<string, string>;
 
-interface ServiceNotes {
+export interface ServiceNotes {
   readonly service: Service;
   readonly notes: readonly string[];
 }

@@ -110,18 +110,20 @@ export function findCreatedTopics(
   }
 
   const collector = new TopicCollector();
+  const skippedCalls: Call[] = [];
   for (const call of [...calls, ...healthCheckCalls]) {
     try {
       const command = parseCreateCommand(call);
       if (command !== undefined) collector.add(toTopics(command), call.conditions);
       else if (skipsUsers(call, calls)) notes.add(describeSkippedUsers(call));
-      else if (canChangeCluster(call)) notes.add(describeSkippedCall(call));
+      else if (canChangeCluster(call)) skippedCalls.push(call);
     } catch (error) {
       if (!(error instanceof OperatorError || error instanceof ExitError)) throw error;
       // The cluster can start without this topic, so the failure is only a warning.
       notes.add(describeRejectedCall(call, error.message));
     }
   }
+  for (const call of skippedCalls) notes.add(describeSkippedCall(call, skippedCalls));
   return { service, topics: collector.topics, notes: [...notes] };
 }
 
@@ -318,7 +320,14 @@ function isHarmless({ program, args }: Call): boolean {
   return HARMLESS_PROGRAMS.has(program) || (program.startsWith('kafka-') && isQuery);
 }
 
-function describeSkippedCall({ program, path, args }: Call): string {
+function isUnreadScript({ program, path }: Call): boolean {
+  const isScript = path.endsWith('.sh') || path.startsWith('.');
+  return isScript && !program.startsWith('kafka-') && !path.includes(UNKNOWN);
+}
+
+/** All scripts among `skippedCalls` share one note, because its advice is long. */
+function describeSkippedCall(call: Call, skippedCalls: readonly Call[]): string {
+  const { program, path, args } = call;
   if (path.includes(UNKNOWN)) {
     return `ottla does not understand a part of its command. ${IMAGE_ADVICE}`;
   }
@@ -326,10 +335,12 @@ function describeSkippedCall({ program, path, args }: Call): string {
 
   if (IMAGE_PROGRAMS.has(program)) return `ottla does not run its ${program}. ${IMAGE_ADVICE}`;
 
-  const isScript = path.endsWith('.sh') || path.startsWith('.');
-  if (program.startsWith('kafka-') || !isScript) return `ottla does not run its ${program}.`;
+  if (!isUnreadScript(call)) return `ottla does not run its ${program}.`;
+  const paths = [...new Set(skippedCalls.filter(isUnreadScript).map((script) => script.path))];
+  const [noun, pronoun] = paths.length === 1 ? ['script', 'it'] : ['scripts', 'them'];
   return (
-    `ottla cannot read its script ${path}, and creates no topics for it. It reads only mounted ` +
+    `ottla cannot read its ${noun} ${paths.join(', ')}, ` +
+    `and creates no topics for ${pronoun}. It reads only mounted ` +
     `shell scripts, and after cd only those with an absolute path. Use --topics. ${IMAGE_ADVICE}`
   );
 }

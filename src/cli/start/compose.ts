@@ -37,6 +37,7 @@ import type * as Access from '../../tools/endpoints/registry-access';
 import { type PlacedNode, restrictToLoopback } from '../compose/addresses';
 import { formCluster } from '../compose/quorum';
 import { type Compose, formatServiceNotes, readCompose, withFileContext } from '../compose/read';
+import type { ServiceNotes } from '../compose/registries';
 import { checkNode, explainStartupError } from '../compose/validation';
 import { adaptToHost } from '../container/adapt-to-host';
 import { ExitError, printError, USAGE } from '../shared/output';
@@ -96,12 +97,12 @@ export async function planComposeNodes(
   const clusters = compose.isSingleNode
     ? [await planSingleNode(firstNode, options, platform)]
     : await planSeveralNodes(compose, options, platform);
-  const notes: string[] = [];
+  const reports: ServiceNotes[] = [];
   const createSetup = (node: PlannedNode, brokerCount: number): NodeSetup => {
     const { service, plan, variables, mainListener, localHost, explainError } = node;
-    notes.push(...formatServiceNotes(service, checkNode(service, plan, brokerCount)));
+    reports.push({ service, notes: checkNode(service, plan, brokerCount) });
     const registry = planRegistry(plan, options);
-    notes.push(...formatServiceNotes(service, registry.notes));
+    reports.push({ service, notes: registry.notes });
     return {
       plan: capReplicas(registry.plan, brokerCount),
       localHost,
@@ -114,7 +115,7 @@ export async function planComposeNodes(
   const setups = await withFileContext(compose.file, () =>
     clusters.map(({ nodes, brokerCount }) => nodes.map((node) => createSetup(node, brokerCount))),
   );
-  printNotes(options, [...notes, ...compose.notes]);
+  printNotes(options, [...formatServiceNotes(reports), ...compose.notes]);
   return setups;
 }
 
