@@ -4,7 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runCluster } from '../../src/cli/commands/cluster';
 
-test.each(['{"clusterId":', 'null', '{}'])('names the file if it contains %s', async (text) => {
+test.each([
+  '{"clusterId":',
+  'null',
+  '{}',
+  '',
+  '{"clusterId":"a","nodes":[]}',
+  '{"clusterId":"a","nodes":[null]}',
+])('names the file if it contains %s', async (text) => {
   const dir = mkdtempSync(join(tmpdir(), 'ottla-cluster-'));
   const file = join(dir, 'cluster.json');
   try {

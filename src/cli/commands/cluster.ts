@@ -3,7 +3,7 @@
  * supervises them. It also relays the console and the schema registry to a node that is up, so that
  * their URLs keep working when a node fails.
  */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { DEFAULT_PORT, MAX_PORT } from '../../base/addresses';
 import { DirLockedError } from '../../base/dir-locked-error';
@@ -22,7 +22,7 @@ import {
   REGISTRY_PORT,
 } from '../../settings/http-port';
 import type { Properties } from '../../settings/settings';
-import { claimFreePorts, releasePorts } from '../../testing/embed/free-ports';
+import { claimFreePorts, isPortAvailable, releasePorts } from '../../testing/embed/free-ports';
 import type * as Relay from '../../tools/endpoints/relay';
 import {
   appendMetricsUrl,
@@ -99,8 +99,11 @@ export async function runCluster(options: ClusterOptions): Promise<void> {
   const storedCluster = readCluster(dir, options);
   const cluster = storedCluster ?? (await createCluster(dir, options, platform));
   lockClusterDir(dir, platform);
-  if (storedCluster === undefined) writeCluster(dir, cluster);
   const services = await chooseServicePorts(cluster, settings, options, platform);
+  // The file fixes the ports of the nodes, so they must work before it exists.
+  const alternative = storedCluster ? 'another --data and --port' : 'another --port';
+  if (!settings.has('listeners')) await checkNodePorts(cluster, alternative, platform);
+  if (storedCluster === undefined) await writeCluster(dir, cluster, platform);
 
   // The relay opens first, so that a busy port fails the command before any node runs. It keeps
   // this array, which gets the URLs of the nodes once they have started.
@@ -157,13 +160,14 @@ function readCluster(dir: string, options: ClusterOptions): LocalCluster | undef
 }
 
 /**
- * Returns undefined for a truncated file, or that of another program. It trusts the fields of the
- * nodes, which `createCluster` has written.
+ * Returns undefined for a truncated file, or that of another program. It trusts the other fields
+ * of nodes that have a port.
  */
 function parseCluster(json: string): LocalCluster | undefined {
   try {
     const { clusterId, nodes }: Record<string, unknown> = JSON.parse(json) ?? {};
-    return typeof clusterId === 'string' && Array.isArray(nodes) ? { clusterId, nodes } : undefined;
+    const hasNodes = Array.isArray(nodes) && nodes.length > 0 && nodes.every((node) => node?.port);
+    return typeof clusterId === 'string' && hasNodes ? { clusterId, nodes } : undefined;
   } catch {
     // Only JSON.parse can throw here. The caller names the file.
     return undefined;
@@ -210,10 +214,25 @@ async function createCluster(
   });
 }
 
-function writeCluster(dir: string, cluster: LocalCluster): void {
+async function checkNodePorts({ nodes }: LocalCluster, alternative: string, platform: Platform) {
+  for (const port of listNodePorts(nodes)) {
+    if (await isPortAvailable(platform, port)) continue;
+    throw new ExitError(
+      USAGE,
+      `ottla: the cluster needs port ${port}, which is in use or not permitted. ` +
+        `Stop the other program, or choose ${alternative} (0 means free ports).`,
+    );
+  }
+}
+
+const listNodePorts = (nodes: LocalCluster['nodes']): number[] =>
+  nodes.flatMap((node) => (node.isController ? [node.port, node.controllerPort] : [node.port]));
+
+async function writeCluster(dir: string, cluster: LocalCluster, { disk }: Platform): Promise<void> {
   // The file contains no paths, so that the directory can be moved.
   const omitDataDir = (key: string, value: unknown) => (key === 'dataDir' ? undefined : value);
-  writeFileSync(join(dir, CLUSTER_FILE), `${JSON.stringify(cluster, omitDataDir, 2)}\n`);
+  const json = `${JSON.stringify(cluster, omitDataDir, 2)}\n`;
+  await disk.replace(join(dir, CLUSTER_FILE), Buffer.from(json));
 }
 
 /**
@@ -226,10 +245,13 @@ async function chooseServicePorts(
   options: ClusterOptions,
   platform: Platform,
 ): Promise<Services> {
-  const usedPorts = nodes.flatMap(({ port, controllerPort }) => [port, controllerPort]);
+  const usedPorts = listNodePorts(nodes);
   const chooseRange = async (flag: string, setting: string, relayPosition: 'first' | 'last') => {
     const firstPort = parseInteger(flag, settings.get(setting) ?? '0', MAX_PORT - nodes.length);
     const ports = await choosePorts(firstPort, nodes.length + 1, platform, usedPorts);
+    if (ports.some((port) => usedPorts.includes(port))) {
+      throw new ExitError(USAGE, `ottla: ${flag} overlaps other ports of the cluster: change it.`);
+    }
     usedPorts.push(...ports);
     const relayPort = relayPosition === 'first' ? ports[0] : ports.at(-1);
     invariant(relayPort !== undefined, 'there is one more port than there are nodes');

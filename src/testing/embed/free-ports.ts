@@ -47,6 +47,22 @@ export async function releasePorts({ network }: Platform): Promise<void> {
   await Promise.all(claims.map((claim) => claim.close()));
 }
 
+/** Whether a listener could open this port on both addresses of `localhost`. */
+export async function isPortAvailable({ network }: Platform, port: number): Promise<boolean> {
+  for (const host of ['127.0.0.1', '::1']) {
+    try {
+      const probe = await network.listen({ host, port }, rejectConnection);
+      await probe.close();
+    } catch (error) {
+      const code = systemErrorCode(error);
+      if (code === 'EADDRINUSE' || code === 'EACCES') return false;
+      // A listener also works on a machine without IPv6.
+      if (code !== 'EADDRNOTAVAIL' && code !== 'EAFNOSUPPORT') throw error;
+    }
+  }
+  return true;
+}
+
 async function tryToClaim(network: Network, port: number): Promise<boolean> {
   const listen = (port: number) =>
     network.listen({ host: '127.0.0.1', port, keepsProcessAlive: false }, rejectConnection);
