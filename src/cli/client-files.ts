@@ -3,7 +3,7 @@
  * files, so that passwords and certificates stay the same.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, relative, resolve, sep } from 'node:path';
@@ -20,7 +20,12 @@ import { createClientAccess } from '../testing/embed/client-security';
 import type { NodeOptions, NodeSetup } from '../testing/embed/node-setup';
 import { parseUsers } from '../testing/options/values';
 import { ExitError, isSystemError, USAGE } from './shared/output';
-import { readProperties, writePrivateFile, writeProperties } from './shared/properties-file';
+import {
+  readProperties,
+  replaceFile,
+  writePrivateFile,
+  writeProperties,
+} from './shared/properties-file';
 
 /** The paths that `writeClientFiles` has written. `--json` prints these fields. */
 export interface ClientFiles {
@@ -74,7 +79,7 @@ export function writeClientFiles(access: StoredAccess, bootstrapServers: string)
   const caFile = join(dir, CA_FILE);
   if (certificate !== undefined) {
     writePrivateFile(join(dir, SERVER_FILE), certificate.key + certificate.certificate);
-    writeFileSync(caFile, certificate.authority);
+    replaceFile(caFile, certificate.authority);
   }
 
   const userFiles = new Map(users.map((user) => [user, getUserFile(dir, user)]));

@@ -67,12 +67,14 @@ export function writeProperties(file: string, properties: Properties): void {
 }
 
 /** Writes a file that only the current user can read. */
-export function writePrivateFile(file: string, text: string): void {
-  // An existing file would keep its permissions, so a new one replaces it.
+export const writePrivateFile = (file: string, text: string) => replaceFile(file, text, 0o600);
+
+/** Replaces a file and its permissions. If the write fails, the old file stays as it is. */
+export function replaceFile(file: string, text: string, mode?: number): void {
   const temporaryFile = `${file}.tmp`;
   rmSync(temporaryFile, { force: true });
   try {
-    writeFileSync(temporaryFile, text, { mode: 0o600, flag: 'wx' });
+    writeFileSync(temporaryFile, text, { mode, flag: 'wx' });
     renameSync(temporaryFile, file);
   } catch (error) {
     rmSync(temporaryFile, { force: true });

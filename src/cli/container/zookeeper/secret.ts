@@ -5,8 +5,9 @@
  */
 
 import { createHmac, randomBytes } from 'node:crypto';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { OperatorError } from '../../../base/operator-error';
+import { writePrivateFile } from '../../shared/properties-file';
 import { getPrivateFilePath } from '../../shared/ready-file';
 import type { Variables } from '../container';
 
@@ -50,7 +51,7 @@ function readLocalSecret(variables: Variables): string | undefined {
 export function createLocalSecret(variables: Variables): void {
   const file = getPrivateFilePath(variables, 'secret');
   if (file === undefined || readSecret(variables) !== undefined) return;
-  writeFileSync(file, randomBytes(GENERATED_SECRET_BYTES).toString('hex'), { mode: 0o600 });
+  writePrivateFile(file, randomBytes(GENERATED_SECRET_BYTES).toString('hex'));
 }
 
 /** Derives a key for one purpose, which reveals nothing about the keys for other purposes. */
