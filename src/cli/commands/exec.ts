@@ -76,14 +76,15 @@ export async function runExec(args: readonly string[]): Promise<void> {
   const { broker, failed, context, options } = execBroker;
   if (broker.consoleUrl !== undefined) printError(`ottla: the console is at ${broker.consoleUrl}`);
   if (options.console) printConsolesOfTests(context);
-  let crashExitCode = 0;
+  // The broker can also fail after the command has ended, for example while it flushes its logs.
   failed.catch((error: unknown) => {
-    crashExitCode = reportCrash(error);
+    const crashExitCode = reportCrash(error);
+    process.exitCode ||= crashExitCode;
   });
 
   const env = { ...getUserVariables(), ...broker.env, OTTLA_EXEC_OPTIONS: JSON.stringify(context) };
   const exitCode = await runCommand(command, env);
-  process.exitCode = exitCode || crashExitCode;
+  if (exitCode !== 0) process.exitCode = exitCode;
 
   if (isBypassed(context)) await warnOfStrayClients(broker);
   const unusedFaults = await describeUnusedFaults(broker);
@@ -254,7 +255,7 @@ function parseCommandLine(args: readonly string[]): { flags: FlagValues; command
   const hasFile =
     firstWord !== undefined && firstWord.index < optionsEnd && SETTINGS_FILE.test(firstWord.value);
   const program = hasFile ? secondWord : firstWord;
-  if (program === undefined) {
+  if (program === undefined || program.value === '') {
     throw new ExitError(USAGE, `ottla: the command is missing. ${EXAMPLE}`);
   }
 
