@@ -149,6 +149,7 @@ export class BrokerRole {
     if (this.#share !== undefined) return this.#share;
     const { ShareService }: typeof Share = require('./share/share-service');
     this.#share = new ShareService({ ...this.#coordinatorOptions('share'), groups: this.groups });
+    if (this.#hasStoppedCoordinators) this.#share.close();
     return this.#share;
   }
 

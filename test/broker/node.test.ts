@@ -1,5 +1,5 @@
 /** How a node starts and stops, and what it does with a new metadata image. */
-import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../src/base/ids';
+import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../src/base/ids';
 import { wallMs } from '../../src/base/times';
 import { ControllerClient } from '../../src/broker/connections/controller-client';
 import { InterBrokerClient } from '../../src/broker/connections/inter-broker-client';
@@ -268,9 +268,12 @@ test('a controller that loses the leadership is inactive before the node hears o
 test('a coordinator that is first used after the shutdown does not start', async () => {
   const { world, node } = await WholeNode.start();
   node.brokerRole.stopCoordinators();
-  await world.outcome(createTopics(node, [OFFSETS_TOPIC, TRANSACTIONS_TOPIC]));
+  await world.outcome(createTopics(node, [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC]));
+  // The partitions of new topics open in the background.
+  await world.advance(2000);
   expect(node.brokerRole.groups.partitions()).toEqual([]);
   expect(node.brokerRole.transactions.coordinator.partitions()).toEqual([]);
+  expect(node.brokerRole.share.coordinator.partitions()).toEqual([]);
 });
 
 test('without recent heartbeats, only the sole voter is sure of its session', async () => {
