@@ -48,18 +48,15 @@ export class LeniencyWarnings {
     this.#hasReportedNewTopic = true;
     const { clientId } = session;
     const fix =
-      "With Kafka, KafkaJS's subscribe() fails for a missing topic, while a producer retries. " +
-      'Create your topics first, for example with the option topics (--topics). ' +
-      'With the option strict (--strict), subscribe() fails with ottla too. ' +
-      'Other topics may be missing as well, because this warning appears only once';
+      'With Kafka, send() retries but subscribe() fails, ' +
+      'so create it first (option topics, --topics)';
     if (this.destination === 'log') {
       const fields = { ...session.logFields, clientId, topic, fix };
       logger.warn('client asked for a missing topic, which ottla has created', fields);
       return;
     }
     printWarning(
-      `ottla: the client "${formatId(clientId)}" asked for the missing topic "${topic}", ` +
-        `which ottla has created. ${fix}.`,
+      `ottla: created the missing topic "${topic}" for the client "${formatId(clientId)}". ${fix}.`,
     );
   }
 }

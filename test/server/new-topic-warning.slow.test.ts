@@ -7,7 +7,8 @@ import { connect } from '../testing/embed/cluster-requests';
 import '../support/patch-kafkajs';
 
 const WARNING =
-  /^ottla: the client "shop" .* missing topic "orders".*subscribe.*topics.*strict.*\n$/;
+  'ottla: created the missing topic "orders" for the client "shop". ' +
+  'With Kafka, send() retries but subscribe() fails, so create it first (option topics, --topics).\n';
 const KAFKA_ERROR = 'This server does not host this topic-partition';
 
 const kafkaAt = (brokers: string[]) =>
@@ -33,7 +34,17 @@ describe('a broker for tests', () => {
       await subscribe([address], index === 0 ? 'orders' : 'payments');
       await cluster.reset();
     }
-    expect(printed).toEqual([expect.stringMatching(WARNING)]);
+    expect(printed).toEqual([WARNING]);
+  });
+
+  test('gives a producer the same two sentences as a consumer', async () => {
+    await using broker = await startBroker();
+    const createPartitioner = Partitioners.DefaultPartitioner;
+    const producer = kafkaAt(broker.brokers).producer({ createPartitioner });
+    await producer.connect();
+    await producer.send({ topic: 'orders', messages: [{ value: 'a' }] });
+    await producer.disconnect();
+    expect(printed).toEqual([WARNING]);
   });
 
   test('does not warn if the option topics has the topic', async () => {
@@ -82,7 +93,7 @@ describe('the command', () => {
     for (const topic of ['known', 'orders', 'payments']) await subscribe(brokers, topic);
     await server.stop();
     expect(logLines(server)).toMatchObject([
-      { level: 'warn', topic: 'orders', fix: expect.stringMatching(/--topics.*--strict/) },
+      { level: 'warn', topic: 'orders', fix: expect.stringMatching(/send.*subscribe.*--topics/) },
     ]);
   });
 
@@ -95,7 +106,7 @@ describe('the command', () => {
     const command = [process.execPath, '--no-warnings', '-e', script];
     expect(await place.run('exec', '--', ...command)).toMatchObject({
       exitCode: 0,
-      stderr: expect.stringMatching(WARNING),
+      stderr: WARNING,
     });
   });
 });
