@@ -1,4 +1,5 @@
 /** The log lines for the records that the controller writes. */
+import { groupBy } from '../base/group-by';
 import { resourceTypeOf } from '../metadata/image/config-resources';
 import type { MetadataImage } from '../metadata/image/image';
 import type { MetadataRecord } from '../metadata/records/metadata-record';
@@ -8,7 +9,8 @@ type LogEffect = Extract<Effect, { kind: 'log' }>;
 
 /** `before` is the metadata image without the records. */
 export function logLines(records: readonly MetadataRecord[], before: MetadataImage): LogEffect[] {
-  return records.flatMap((record) => logLineOf(record, before) ?? []);
+  const lines = records.flatMap((record) => logLineOf(record, before) ?? []);
+  return [...lines, ...summarizeUncleanElections(records, before)];
 }
 
 function logLineOf(record: MetadataRecord, before: MetadataImage): LogEffect | undefined {
@@ -42,8 +44,6 @@ function logLineOf(record: MetadataRecord, before: MetadataImage): LogEffect | u
       const owner = before.tokensById.get(tokenId)?.owner;
       return info('delegation token removed', { owner, tokenId });
     }
-    case 'PartitionChangeRecord':
-      return record.value.leaderRecoveryState === 1 ? uncleanLine(record.value, before) : undefined;
     default:
       return undefined;
   }
@@ -61,16 +61,28 @@ function brokerLine(
   return undefined;
 }
 
-/** If the partition has a single replica, an unclean election loses no records. */
-function uncleanLine(
-  value: Extract<MetadataRecord, { type: 'PartitionChangeRecord' }>['value'],
+/**
+ * After a crash of all brokers, every partition has an unclean election, so one line counts them.
+ * Partitions with a single replica get a line of their own, because their election loses nothing.
+ */
+function summarizeUncleanElections(
+  records: readonly MetadataRecord[],
   before: MetadataImage,
-): LogEffect {
-  const { topicId, partitionId, leader } = value;
-  const fields = { topic: before.topicById(topicId)?.name, partition: partitionId, leader };
-  return before.partition(topicId, partitionId)?.replicas.length === 1
-    ? info('leader elected after an unclean shutdown of the only replica', fields)
-    : warn('unclean leader elected', fields);
+): LogEffect[] {
+  const elections = records.flatMap(({ type, value }) =>
+    type === 'PartitionChangeRecord' && value.leaderRecoveryState === 1 ? [value] : [],
+  );
+  const groups = groupBy(
+    elections,
+    ({ topicId, partitionId }) => before.partition(topicId, partitionId)?.replicas.length === 1,
+  );
+  return [...groups].map(([hasSingleReplica, group]) => {
+    const topics = new Set(group.map(({ topicId }) => before.topicById(topicId)?.name));
+    const fields = { partitions: group.length, topics: [...topics] };
+    return hasSingleReplica
+      ? info('leader elected after an unclean shutdown of the only replica', fields)
+      : warn('unclean leader elected', { ...fields, risk: 'records may be lost' });
+  });
 }
 
 const info = (event: string, fields: Readonly<Record<string, unknown>>): LogEffect => ({

@@ -1,6 +1,7 @@
-/** What a node logs in 90 seconds in which something fails and is retried all the time. */
+/** What a node logs if something is retried all the time, or happens to many partitions. */
 import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';
+import { InitProducerId } from '../../src/protocol/apis/init-producer-id';
 import { OffsetCommit } from '../../src/protocol/apis/offset-commit';
 import { Errors } from '../../src/protocol/errors';
 import { BrokerCluster } from '../support/broker-cluster';
@@ -73,4 +74,27 @@ test('a voter without a majority does not log each election that it cannot win',
   const times = timesLogged(cluster);
   expect(times.get('3: election timed out')).toBe(1);
   expect(Math.max(...times.values())).toBeLessThanOrEqual(3);
+});
+
+test.each([1, 3])('a restart of %i killed nodes logs no line per partition', async (nodes) => {
+  const settings = {
+    'transaction.state.log.replication.factor': String(nodes),
+    'transaction.state.log.min.isr': '1',
+  };
+  const cluster = await BrokerCluster.start({ roles: THREE.slice(0, nodes), settings });
+  // These ids put records into most of the 50 partitions of the transaction log.
+  const coordinatorKeys = Array.from({ length: 100 }, (_, index) => `tx-${index}`);
+  const { coordinators } = await cluster.ask(1, FindCoordinator, { keyType: 1, coordinatorKeys });
+  await cluster.advance(1000);
+  for (const { nodeId, key } of coordinators) {
+    await cluster.ask(nodeId, InitProducerId, { transactionalId: key, transactionTimeoutMs: 1000 });
+  }
+  for (const id of cluster.ids) cluster.kill(id);
+  timesLogged(cluster);
+
+  await cluster.outcome(Promise.all(cluster.ids.map((id) => cluster.boot(id))));
+  await cluster.advance(10_000);
+  const elections = cluster.lines.filter(({ event }) => event.includes('leader elected'));
+  expect([...timesLogged(cluster)].filter(([, times]) => times > 10)).toEqual([]);
+  expect(elections).toMatchObject([{ fields: { partitions: 50 } }]);
 });

@@ -164,7 +164,12 @@ describe('the log line of a record', () => {
   const linesOf = (...records: MetadataRecord[]) =>
     logLines(
       records,
-      stateAfter([topic('t', 1), partition(1, 0, [1]), partition(1, 1, [1, 2])]).image,
+      stateAfter([
+        topic('t', 1),
+        partition(1, 0, [1]),
+        partition(1, 1, [1, 2]),
+        partition(1, 2, [1, 2]),
+      ]).image,
     );
   const brokerChange = (change: object) =>
     metadataRecord('BrokerRegistrationChangeRecord', 3, {
@@ -197,11 +202,18 @@ describe('the log line of a record', () => {
       metadataRecord('RemoveDelegationTokenRecord', 0, { tokenId: 'a' }),
       { tokenId: 'a' },
     ],
-    ['info', /unclean/, election(0, 1), { topic: 't', partition: 0 }],
-    ['warn', /unclean/, election(1, 1), { topic: 't', partition: 1 }],
+    ['info', /unclean/, election(0, 1), { topics: ['t'], partitions: 1 }],
+    ['warn', /unclean/, election(1, 1), { topics: ['t'], partitions: 1 }],
   ])('has the level %s for %s, and names its subject', (logLevel, event, record, fields) => {
     expect(linesOf(record)).toMatchObject([
       { level: logLevel, event: expect.stringMatching(event), fields },
+    ]);
+  });
+
+  test('counts unclean elections, separately for partitions with a single replica', () => {
+    expect(linesOf(election(1, 1), election(0, 1), election(2, 1))).toMatchObject([
+      { level: 'warn', fields: { partitions: 2, topics: ['t'], risk: 'records may be lost' } },
+      { level: 'info', fields: { partitions: 1, topics: ['t'] } },
     ]);
   });
 

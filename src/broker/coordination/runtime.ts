@@ -225,7 +225,7 @@ export class CoordinatorRuntime<
     const onReplayed = (): void => {
       if (records === 0) return;
       const durationMs = clock.monotonicMs() - startedAtMs;
-      logger.info('coordinator loaded its log', { log: name, leaderEpoch, records, durationMs });
+      logger.debug('coordinator loaded its log', { log: name, leaderEpoch, records, durationMs });
     };
     // While it is read, the log can move to another directory.
     const { startOffset, endOffset, path } = log;

@@ -91,7 +91,8 @@ export class LeaderRole {
     // A partition with a single replica loses nothing by an unclean election.
     if (!isRecovering || replicas.length === 1) return;
     const { endOffset } = log;
-    logger.warn('unclean leader election, records may be lost', { leaderEpoch, endOffset });
+    // The controller warns of this, with one line for all partitions.
+    logger.debug('unclean leader election, records may be lost', { leaderEpoch, endOffset });
   }
 
   #update(registration: PartitionRegistration, nowMs: MonotonicMs): void {

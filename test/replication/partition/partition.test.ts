@@ -64,14 +64,14 @@ describe('while another thread writes a batch', () => {
   });
 });
 
-test('an unclean election is logged, unless there is only one replica', () => {
-  const warnings = (replicas: readonly number[]) => {
+test('an unclean election is in the debug log, unless there is only one replica', () => {
+  const levels = (replicas: readonly number[]) => {
     const { machine, applyRegistration } = setUp();
     applyRegistration({ replicas, isRecovering: true });
-    return machine.lines.filter(({ level }) => level === 'warn').map(({ event }) => event);
+    return machine.lines.filter(({ event }) => event.includes('unclean')).map(({ level }) => level);
   };
-  expect(warnings([SELF])).toEqual([]);
-  expect(warnings([SELF, 2])).toEqual(['unclean leader election, records may be lost']);
+  expect(levels([SELF])).toEqual([]);
+  expect(levels([SELF, 2])).toEqual(['debug']);
 });
 
 test('only the leader appends', () => {
