@@ -44,6 +44,8 @@ function parseRule(text: string): readonly Rule[] {
   if (isDefault !== undefined) return [{ pattern: undefined, replacement, letterCase }];
   if (expression === undefined)
     throw invalid(text, 'write DEFAULT or RULE:expression/replacement/');
+  // As literal text, a reference to a named group would make all clients the same user.
+  if (/(?<!\\)\$\{/.test(replacement)) throw invalid(text, 'refer to a group by its number, as $1');
   const { RE2JS }: typeof import('re2js') = require('re2js');
   try {
     return [{ pattern: RE2JS.compile(expression), replacement, letterCase }];

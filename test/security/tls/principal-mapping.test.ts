@@ -33,6 +33,10 @@ test.each(['RULE:^CN=(.*?)', 'DEFAULTS', 'RULE:a/b/X', 'RULE:(a/b/', 'alice'])(
   },
 );
 
+test('a reference to a named group is rejected, so that not all clients become one user', () => {
+  expect(() => principalMapper(`RULE:^CN=(?<cn>.*?),.*$/\${cn}/`)).toThrow('by its number');
+});
+
 test('a hostile name cannot make an expression slow', () => {
   const map = principalMapper('RULE:^(CN=)?(a+)+$/$2/,DEFAULT');
   const name = `CN=${'a'.repeat(4000)}!`;
