@@ -170,6 +170,12 @@ const WORK_DIFFERENTLY = [
   'socket.listen.backlog.size',
 ];
 
+const LISTENER_CHANGES = [
+  'A change of `listeners` only adds and removes listeners that are not advertised. A new host or port of an existing listener is',
+  'stored, but has no effect: change it in the properties, and restart. With the prefix of an existing listener',
+  '(`listener.name.<name>.`), only key stores, trust stores and connection limits can change.',
+].join('\n');
+
 function settingsText(): string {
   const supported = ({ isIgnored }: SettingDefinition): boolean => isIgnored !== true;
   const isOwn = ({ name }: SettingDefinition): boolean => name.startsWith('ottla.');
@@ -197,7 +203,10 @@ function settingsText(): string {
   ];
   const others = kafkaSettings.filter(({ name }) => !WORK_DIFFERENTLY.includes(name));
   for (const [title, settings] of [
-    ['### A change takes effect immediately', others.filter(({ update }) => update !== undefined)],
+    [
+      `### A change takes effect immediately\n\n${LISTENER_CHANGES}`,
+      others.filter(({ update }) => update !== undefined),
+    ],
     ['### A change needs a restart', others.filter(({ update }) => update === undefined)],
     [
       '## Topic settings\n\nA change takes effect immediately.',
