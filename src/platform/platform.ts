@@ -292,7 +292,7 @@ export interface ConnectOptions {
   readonly tls?: TlsSettings | undefined;
 }
 
-export type TlsVersion = 'TLSv1' | 'TLSv1.1' | 'TLSv1.2' | 'TLSv1.3';
+export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
 /** Options of `node:tls`, with keys and certificates in PEM format. */
 export interface TlsSettings {
@@ -302,7 +302,7 @@ export interface TlsSettings {
   readonly passphrase?: string;
   readonly minVersion?: TlsVersion;
   readonly maxVersion?: TlsVersion;
-  /** Names of cipher suites, separated by colons. */
+  /** OpenSSL's names of cipher suites, separated by colons. */
   readonly ciphers?: string;
   /** Whether the server requests a client certificate. If a client sends one, it must be valid. */
   readonly requestCert?: boolean;

@@ -47,14 +47,9 @@ export function usableSettings(settings: TlsSettings): TlsSettings {
 
 function withoutLimits(settings: TlsSettings): TlsSettings {
   const { ciphers = tls.DEFAULT_CIPHERS, minVersion } = settings;
-  // OpenSSL reads the level from the list for TLS 1.2, which must then have a suite.
-  const hasOnlyTls13 = ciphers.split(':').every((name) => name.startsWith('TLS_'));
-  return {
-    ...settings,
-    ciphers: ciphers + (hasOnlyTls13 ? ':HIGH' : '') + NO_LIMITS,
-    // Old settings often list TLS 1.0 and 1.1, which only OpenSSL's security level disabled.
-    minVersion: hasOnlyTls13 || minVersion === 'TLSv1.3' ? 'TLSv1.3' : 'TLSv1.2',
-  };
+  // OpenSSL reads the level from the list for TLS 1.2, which needs a suite even if it is off.
+  const unusedSuites = minVersion === 'TLSv1.3' ? ':HIGH' : '';
+  return { ...settings, ciphers: ciphers + unusedSuites + NO_LIMITS };
 }
 
 /** Whether `weakCertificateError` must check the peers of connections with these settings. */

@@ -18,7 +18,8 @@ const CLIENT_PROBLEMS: Readonly<Record<string, string>> = {
     'the client has no certificate, but ssl.client.auth=required: set ssl.keystore.location in ' +
     'the client',
   ERR_SSL_UNSUPPORTED_PROTOCOL:
-    'the client and this listener have no TLS version in common: see ssl.enabled.protocols',
+    'the client and this listener have no TLS version in common: ssl.cipher.suites, if set, ' +
+    'must have a suite for the version of the client, and ssl.enabled.protocols must list it',
   ERR_SSL_NO_SHARED_CIPHER:
     'the client and this listener have no cipher suite in common: see ssl.cipher.suites',
   CERT_TOO_WEAK: 'the client certificate has an MD5 signature or a key of less than 1024 bits',

@@ -5,20 +5,23 @@
 
 import { createHash, type X509Certificate } from 'node:crypto';
 import { OperatorError } from '../../base/operator-error';
-import { errorMessage, systemErrorCode } from '../../base/system-error';
+import { errorMessage } from '../../base/system-error';
 import type * as WeakTls from '../../platform/crypto/weak-tls';
-import type { Logger, Platform, TlsSettings, TlsVersion } from '../../platform/platform';
+import type { Logger, Platform, TlsSettings } from '../../platform/platform';
 import { BROKER_SETTINGS, type BrokerSettingName } from '../../settings/broker-settings';
 import type { ScopedSettings } from '../../settings/listener-settings';
 import type { SecurityProtocol } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
 import { ANONYMOUS, type Principal } from '../principal';
+import { selectCipherSuites } from './cipher-suites';
 import { type PrincipalMapper, principalMapper } from './principal-mapping';
 import { readKeyStore, readTrustStore } from './stores';
 
 export interface TlsListener {
   readonly name: string;
   readonly protocol: SecurityProtocol;
+  /** Whether only other nodes have this listener, so that this node is never the server. */
+  readonly isRemote?: boolean;
 }
 
 export type TlsPlatform = Pick<Platform, 'files' | 'log' | 'clock'>;
@@ -32,8 +35,6 @@ interface Material {
   readonly server: TlsSettings;
   readonly client: TlsSettings;
 }
-
-const VERSIONS: readonly TlsVersion[] = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'];
 
 /** The settings that affect `Material`. */
 const TLS_SETTINGS = BROKER_SETTINGS.definitions
@@ -102,7 +103,7 @@ export class ListenerTls {
   }
 
   #read(allSettings: Settings): Material {
-    const { name, protocol } = this.listener;
+    const { name, protocol, isRemote } = this.listener;
     const settings = allSettings.ofListener(name);
     const context = {
       listener: name,
@@ -114,8 +115,14 @@ export class ListenerTls {
     const hash = this.#hash(settings);
     const entry = readKeyStore(context);
     const trusted = readTrustStore(context);
+    const keyType = isRemote ? undefined : entry?.key.asymmetricKeyType;
+    const { options, skipped } = selectCipherSuites(`the listener ${name}`, settings, keyType);
+    if (skipped.length > 0) {
+      const fields = { listener: name, skipped: skipped.join(',') };
+      this.platform.log.warn('ssl.cipher.suites contains unsupported suites', fields);
+    }
     const given: TlsSettings = {
-      ...versions(name, settings),
+      ...options,
       ...(entry === undefined
         ? {}
         : {
@@ -187,28 +194,9 @@ function usable(listener: string, settings: TlsSettings, log: Logger): TlsSettin
     return result;
   } catch (error) {
     throw new OperatorError(
-      systemErrorCode(error) === 'ERR_SSL_NO_CIPHER_MATCH'
-        ? `ssl.cipher.suites of the listener ${listener} contains no suite that Node.js supports.`
-        : `The TLS settings of the listener ${listener} are invalid: ${errorMessage(error)}.`,
+      `The TLS settings of the listener ${listener} are invalid: ${errorMessage(error)}.`,
     );
   }
-}
-
-function versions(listener: string, settings: ScopedSettings): TlsSettings {
-  const enabled = settings.get('ssl.enabled.protocols');
-  const unknown = enabled.find((version) => !VERSIONS.some((known) => known === version));
-  if (unknown !== undefined) {
-    throw new OperatorError(
-      `ssl.enabled.protocols of the listener ${listener} contains '${unknown}': ` +
-        `use ${VERSIONS.join(', ')}.`,
-    );
-  }
-  const usable = VERSIONS.filter((version) => enabled.length === 0 || enabled.includes(version));
-  const suites = settings.get('ssl.cipher.suites');
-  return {
-    ...(enabled.length === 0 ? {} : { minVersion: usable[0], maxVersion: usable.at(-1) }),
-    ...(suites.length === 0 ? {} : { ciphers: suites.join(':') }),
-  } as TlsSettings;
 }
 
 /** As in Kafka, a new certificate must be for the same owner and at least the same hosts. */

@@ -20,7 +20,7 @@ export class NodeTls {
   ) {
     for (const listener of listeners) this.add(listener);
     for (const name of listenersOfNodes(settings)) {
-      this.#load({ name, protocol: securityProtocolOf(settings, name) });
+      this.#load({ name, protocol: securityProtocolOf(settings, name), isRemote: true });
     }
   }
 

@@ -15,8 +15,12 @@ const ALL_SSL = {
   'ssl.truststore.certificates': AUTHORITY,
 };
 
-test('three nodes replicate and elect leaders over mutual TLS', async () => {
-  cluster = await startCluster({ nodes: 3, settings: ALL_SSL, topics: ['orders'] });
+test.each([
+  ['the default suites', ''],
+  ['a suite of TLS 1.2', 'TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384'],
+])('three nodes replicate and elect leaders over mutual TLS with %s', async (_what, suites) => {
+  const settings = { ...ALL_SSL, 'ssl.cipher.suites': suites };
+  cluster = await startCluster({ nodes: 3, settings, topics: ['orders'] });
   const { brokers } = cluster;
   const ssl = { ca: AUTHORITY, key: SERVER.key, cert: SERVER.cert };
   const kafka = new Kafka({ brokers, ssl, logLevel: logLevel.NOTHING });

@@ -49,7 +49,7 @@ function createTls(properties: Properties = {}, protocol: SecurityProtocol = 'SS
 test('both directions use the key, the chain, the authorities, the versions and the suites', () => {
   const { tls, events } = createTls({
     'listener.name.x.ssl.enabled.protocols': 'TLSv1.3,TLSv1.2',
-    'ssl.cipher.suites': 'TLS_AES_128_GCM_SHA256,TLS_AES_256_GCM_SHA384',
+    'ssl.cipher.suites': 'TLS_AES_128_GCM_SHA256,TLS_RSA_WITH_AES_256_GCM_SHA384',
   });
   const common = {
     key: `${SERVER.key}\n`,
@@ -57,7 +57,7 @@ test('both directions use the key, the chain, the authorities, the versions and 
     ca: `${AUTHORITY}\n`,
     minVersion: 'TLSv1.2',
     maxVersion: 'TLSv1.3',
-    ciphers: 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384',
+    ciphers: 'TLS_AES_128_GCM_SHA256:AES256-GCM-SHA384',
   };
   expect(tls.server).toEqual({ ...common, requestCert: false, rejectUnauthorized: false });
   expect(tls.client).toEqual({ ...common, checksHostName: true });
@@ -83,9 +83,52 @@ test.each([
 
 test.each([
   ['ssl.enabled.protocols', 'TLSv1.2,SSLv3', "contains 'SSLv3'"],
+  ['ssl.enabled.protocols', 'TLSv1.1,TLSv1', 'use TLSv1.2, TLSv1.3'],
+  ['ssl.enabled.protocols', 'tlsv1.2', 'use TLSv1.2, TLSv1.3'],
   ['ssl.cipher.suites', 'NONSENSE', 'contains no suite'],
+  ['ssl.cipher.suites', 'TLS_EMPTY_RENEGOTIATION_INFO_SCSV', 'no suite that Node.js supports'],
+  ['ssl.cipher.suites', 'ALL', 'no suite that Node.js supports'],
+  ['ssl.cipher.suites', 'TLS_ECDHE_ECDSA_WITH_NULL_SHA', 'no suite that Node.js supports'],
+  ['ssl.cipher.suites', 'TLS_ECDH_anon_WITH_AES_128_CBC_SHA', 'no suite that Node.js supports'],
+  ['ssl.cipher.suites', 'TLS_PSK_WITH_AES_128_GCM_SHA256', 'no suite that Node.js supports'],
+  ['ssl.cipher.suites', 'TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384', 'no suite for the EC key'],
+  ['ssl.cipher.suites', 'TLS_AES_128_GCM_SHA256,!SHA1', 'only the names'],
+  ['ssl.cipher.suites', 'ECDHE-ECDSA-AES128-SHA:@SECLEVEL=0', 'only the names'],
 ])('%s=%s is rejected', (name, value, message) => {
   expect(() => createTls({ [name]: value })).toThrow(message);
+});
+
+test.each([
+  ['TLSv1.2', 'TLS_AES_128_GCM_SHA256'],
+  ['TLSv1.3', 'TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384'],
+])('only %s with only %s is rejected', (version, suite) => {
+  const properties = { 'ssl.enabled.protocols': version, 'ssl.cipher.suites': suite };
+  expect(() => createTls(properties)).toThrow('no suite for a version in ssl.enabled.protocols');
+});
+
+test.each(['bun', 'deno'])('a list of suites is rejected in %s, which ignores it', (runtime) => {
+  process.versions[runtime] = '1';
+  try {
+    expect(() => createTls({ 'ssl.cipher.suites': 'TLS_AES_128_GCM_SHA256' })).toThrow('enforce');
+  } finally {
+    delete process.versions[runtime];
+  }
+});
+
+test('a version without a listed suite is off in both directions', () => {
+  const { tls } = createTls({ 'ssl.cipher.suites': 'TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384' });
+  expect([tls.server.maxVersion, tls.client.maxVersion]).toEqual(['TLSv1.2', 'TLSv1.2']);
+});
+
+test.each([
+  ['HTTPS', true],
+  [' ', false],
+])("a listener's ssl.endpoint.identification.algorithm=%j checks hosts: %s", (value, isChecked) => {
+  const { tls } = createTls({
+    'ssl.endpoint.identification.algorithm': isChecked ? '' : 'https',
+    'listener.name.x.ssl.endpoint.identification.algorithm': value,
+  });
+  expect(tls.client.checksHostName).toBe(isChecked);
 });
 
 test('the rules of the listener map a name to a user, and a name without a rule has none', () => {
@@ -221,6 +264,13 @@ describe('a node', () => {
     const tls = new NodeTls(createPlatform().platform, settings, []);
     expect(tls.ofListener('CONTROLLER')).toBeDefined();
     expect(tls.ofListener('BROKERS')).toBeUndefined();
+  });
+
+  test('needs no suite for its own key to connect to a listener', () => {
+    const suites = { 'ssl.cipher.suites': 'TLS_RSA_WITH_AES_128_CBC_SHA' };
+    const settings = testSettings({ ...STORES, ...PROTOCOLS, ...suites });
+    const tls = new NodeTls(createPlatform().platform, settings, []);
+    expect(tls.ofListener('CONTROLLER')?.client.ciphers).toBe('AES128-SHA');
   });
 
   test('needs a certificate to open a listener, but not to connect to one', () => {

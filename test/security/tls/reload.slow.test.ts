@@ -82,6 +82,30 @@ test('other settings of an open listener cannot change', async () => {
   );
 });
 
+test('new suites without a prefix apply to the next connection', async () => {
+  const suite = 'TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256';
+  expect(await alter({ 'ssl.cipher.suites': suite })).toBeNull();
+  const socket = await node.connect();
+  expect(socket.getCipher().standardName).toBe(suite);
+  socket.destroy();
+});
+
+test.each([
+  ['ssl.enabled.protocols', 'TLSv1.3'],
+  ['ssl.client.auth', 'required'],
+])('%s=%s without a prefix applies to the next connection', async (name, value) => {
+  (await node.connect({ maxVersion: 'TLSv1.2' })).destroy();
+  expect(await alter({ [name]: value })).toBeNull();
+  await expect(node.connect({ maxVersion: 'TLSv1.2' })).rejects.toThrow(/alert/);
+});
+
+test('an open listener keeps its address if the setting names another one', async () => {
+  const port = node.port();
+  const listeners = 'SSL://127.0.0.1:1,PLAINTEXT://localhost:0,CONTROLLER://localhost:0';
+  expect(await alter({ listeners })).toBeNull();
+  expect([await presented(), node.port()]).toEqual([SERVER.cert, port]);
+});
+
 test('settings that OpenSSL rejects do not reach the next connection', async () => {
   expect(await alter({ 'ssl.cipher.suites': 'NONSENSE' })).toMatch('contains no suite');
   expect(await presented()).toBe(SERVER.cert);

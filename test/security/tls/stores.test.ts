@@ -9,6 +9,11 @@ const oneLine = (pem: string): string => pem.replaceAll('\n', ' ');
 test.each([
   ['JKS', { 'keystore.location': '/keys.jks', ...PASSWORD, 'key.password': 'keysecret' }],
   ['PKCS12 of openssl', { 'keystore.location': '/openssl.p12', ...PASSWORD }],
+  [
+    'of type pkcs12',
+    { 'keystore.location': '/openssl.p12', 'keystore.type': 'pkcs12', ...PASSWORD },
+  ],
+  ['of type pem', { 'keystore.location': '/keys.pem ', 'keystore.type': 'pem ' }],
   ['a PEM file', { 'keystore.location': '/keys.pem', ...PEM }],
   [
     'a PEM file with an encrypted key',
@@ -47,6 +52,8 @@ test.each([
   ['JKS', { 'truststore.location': '/trust.jks', 'truststore.password': 'secret123' }],
   ['JKS without a password', { 'truststore.location': '/trust.jks' }],
   ['a PEM file', { 'truststore.location': '/trust.pem', 'truststore.type': 'PEM' }],
+  ['of type jks', { 'truststore.location': '/trust.jks', 'truststore.type': 'jks' }],
+  ['of type pem', { 'truststore.location': '/trust.pem ', 'truststore.type': 'pem ' }],
   ['PEM text', { 'truststore.certificates': AUTHORITY, 'truststore.type': 'PEM' }],
 ])('a trust store can be %s', (_format, ssl) => {
   const names = readTrustStore(context(ssl))?.map(({ subject }) => subject);
