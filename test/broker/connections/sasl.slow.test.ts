@@ -1,10 +1,11 @@
 import { parseScramUser } from '../../../src/broker/format/format';
 import { CreateTopics } from '../../../src/protocol/apis/create-topics';
+import { IncrementalAlterConfigs } from '../../../src/protocol/apis/incremental-alter-configs';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { passwordClient, type SaslClient } from '../../../src/security/sasl/sasl-client';
-import { BrokerCluster, type ClusterOptions } from '../../support/broker-cluster';
+import { BrokerCluster, type ClusterOptions, hostOf } from '../../support/broker-cluster';
 
 const MODULES = 'org.apache.kafka.common.security';
 const random = { bytes: (length: number) => Buffer.alloc(length, 1) };
@@ -123,14 +124,22 @@ test('nodes authenticate again before their session ends', async () => {
   expect(rejections(cluster)).toEqual([]);
 });
 
-test('a node without a password does not start', async () => {
-  const settings = {
-    'listener.name.controller.plain.sasl.jaas.config': `${MODULES}.plain.PlainLoginModule required;`,
-  };
-  await expect(startCluster(settings)).rejects.toThrow(
-    'add them to listener.name.controller.plain.sasl.jaas.config',
-  );
-});
+test.each(['controller', 'plaintext'])(
+  'a node without a password for %s does not start',
+  async (listener) => {
+    const setting = `listener.name.${listener}.plain.sasl.jaas.config`;
+    const started = startCluster({ [setting]: `${MODULES}.plain.PlainLoginModule required;` });
+    await expect(started).rejects.toThrow(`add them to ${setting}`);
+  },
+);
+
+test.each(['GSSAPI', 'SCRAM-SHA-256', 'plain'])(
+  'brokers do not start if their listener does not offer their mechanism %s',
+  async (mechanism) => {
+    const started = startCluster({ 'sasl.mechanism.inter.broker.protocol': mechanism });
+    await expect(started).rejects.toThrow(`sasl.mechanism.inter.broker.protocol is ${mechanism}`);
+  },
+);
 
 test('both nodes log why one cannot log in to the other', async () => {
   const wrong =
@@ -158,4 +167,73 @@ test('both nodes log why one cannot log in to the other', async () => {
     /rejected this node's SASL credentials: .*Invalid username or password/,
   );
   expect(JSON.stringify(cluster.lines)).not.toContain('-secret');
+});
+
+test('security.inter.broker.protocol chooses the listener on which brokers log in', async () => {
+  const settingsOf = (host: string) => ({
+    listeners: `PLAINTEXT://${host}:9092,CONTROLLER://${host}:9093,SASL_PLAINTEXT://${host}:9094`,
+  });
+  const cluster = await startCluster(
+    {
+      'security.inter.broker.protocol': 'SASL_PLAINTEXT',
+      'listener.security.protocol.map':
+        'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT',
+      // Brokers have no login for the default listener.
+      'listener.name.plaintext.plain.sasl.jaas.config': `${MODULES}.plain.PlainLoginModule required user_node="node-secret";`,
+    },
+    { settingsOfNodes: Object.fromEntries([1, 2, 3].map((id) => [id, settingsOf(hostOf(id))])) },
+  );
+  expect(await writeToAllNodes(cluster)).toBe(Errors.NONE);
+});
+
+describe('a dynamic change of the login between brokers', () => {
+  /** Resolves with the error message. */
+  async function alter(cluster: BrokerCluster, id: number, name: string, value: string) {
+    const configs = [{ name, value, configOperation: 0 }];
+    const resources = [{ resourceType: 4, resourceName: `${id}`, configs }];
+    const request = { resources, validateOnly: false };
+    return (await cluster.ask(id, IncrementalAlterConfigs, request)).responses[0]?.errorMessage;
+  }
+
+  test.each([
+    {
+      'sasl.jaas.config': `${MODULES}.plain.PlainLoginModule required username="node" password="new" user_node="new";`,
+    },
+    {
+      'sasl.mechanism.inter.broker.protocol': 'OAUTHBEARER',
+      'sasl.enabled.mechanisms': 'OAUTHBEARER',
+    },
+  ])('applies to new connections: %j', async (changes) => {
+    const cluster = await startCluster({
+      'sasl.enabled.mechanisms': 'PLAIN,OAUTHBEARER',
+      'listener.name.plaintext.oauthbearer.sasl.jaas.config': `${MODULES}.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="node";`,
+      'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
+    });
+    // Each broker uses its old login for one leader, and later needs a connection to the other.
+    const assignments = [1, 2, 3].map((id, partitionIndex) => ({
+      partitionIndex,
+      brokerIds: [id, (id % 3) + 1],
+    }));
+    const topic = {
+      name: 'old',
+      numPartitions: -1,
+      replicationFactor: -1,
+      assignments,
+      configs: [],
+    };
+    await cluster.ask(1, CreateTopics, { topics: [topic], timeoutMs: 30_000 });
+    await cluster.advance(1_000);
+    for (const [name, value] of Object.entries(changes)) {
+      for (const id of cluster.ids) expect(await alter(cluster, id, name, value)).toBeNull();
+    }
+    expect(await writeToAllNodes(cluster)).toBe(Errors.NONE);
+    expect(rejections(cluster)).toEqual([]);
+  });
+
+  test('is refused if the listener would not offer the mechanism of the brokers', async () => {
+    const cluster = await startCluster();
+    expect(await alter(cluster, 1, 'sasl.enabled.mechanisms', 'SCRAM-SHA-512')).toMatch(
+      'sasl.mechanism.inter.broker.protocol is PLAIN',
+    );
+  });
 });

@@ -195,6 +195,7 @@ describe('a node', () => {
       'process.roles': 'broker',
       'listener.security.protocol.map':
         'CONTROLLER:SASL_SSL,BROKERS:SASL_PLAINTEXT,TLS:SSL,OPEN:PLAINTEXT',
+      'sasl.enabled.mechanisms': 'PLAIN,OAUTHBEARER',
       'sasl.mechanism.controller.protocol': 'SCRAM-SHA-512',
       'sasl.mechanism.inter.broker.protocol': 'PLAIN',
       ...properties,
@@ -215,6 +216,18 @@ describe('a node', () => {
     }
     expect(loginOf('TLS', properties)).toBeUndefined();
     expect(loginOf('OPEN', properties)).toBeUndefined();
+  });
+
+  test('keeps its login to controllers after a dynamic change', async () => {
+    const settings = testSettings({
+      'process.roles': 'broker',
+      'listener.security.protocol.map': 'CONTROLLER:SASL_SSL',
+      'sasl.mechanism.controller.protocol': 'PLAIN',
+      'sasl.jaas.config': 'PlainLoginModule required username="paul" password="plain";',
+    });
+    const createClient = nodeLogin(settings, 'CONTROLLER', PLATFORM as never) as () => SaslClient;
+    settings.applyDynamic(new Map([['sasl.jaas.config', 'PlainLoginModule required;']]), new Map());
+    expect(await logIn(createClient())).toBe('paul');
   });
 
   test('logs in with an unsigned token that has the claims of its login module', async () => {

@@ -4,6 +4,7 @@ import { text } from 'node:stream/consumers';
 import { wallMs } from '../../../src/base/times';
 import { nodePlatform } from '../../../src/platform/node';
 import type { Network } from '../../../src/platform/platform';
+import { nodeLogin } from '../../../src/security/sasl/node-login';
 import { tokenLogin } from '../../../src/security/sasl/oauthbearer/token-login';
 import { testSettings } from '../../support/settings';
 import { unsignedToken } from '../../support/tokens';
@@ -75,5 +76,51 @@ test('the settings for the provider win over the options of the login module', a
   expect(download.mock.calls[0][1].request).toMatchObject({
     headers: { authorization: `Basic ${btoa('id:key')}` },
     body: 'grant_type=client_credentials&scope=other',
+  });
+});
+
+describe('the login of a broker', () => {
+  function setUp(prefix: string) {
+    const settings = testSettings({
+      'listener.security.protocol.map': 'NODES:SASL_SSL',
+      'sasl.enabled.mechanisms': 'OAUTHBEARER',
+      'sasl.mechanism.inter.broker.protocol': 'OAUTHBEARER',
+      [`${prefix}sasl.oauthbearer.token.endpoint.url`]: 'https://identity.test/token',
+      [`${prefix}sasl.oauthbearer.client.credentials.client.id`]: 'node',
+      [`${prefix}sasl.oauthbearer.client.credentials.client.secret`]: 'a~b+c/=',
+      [`${prefix}sasl.oauthbearer.scope`]: 'api://kafka/.default',
+      [`${prefix}sasl.login.refresh.window.factor`]: '0.6',
+    });
+    const body = JSON.stringify({ access_token: unsignedToken({ exp: 100 }) });
+    const download = jest.fn().mockResolvedValue(Buffer.from(body));
+    let nowMs = 0;
+    const platform = { network: { download }, clock: { wallMs: () => nowMs } };
+    const createClient = nodeLogin(settings, 'NODES', platform as never);
+    /** Logs in at this time, and resolves with the number of tokens requested so far. */
+    async function logInAt(seconds: number): Promise<number> {
+      nowMs = seconds * 1000;
+      await createClient?.().respond(Buffer.alloc(0));
+      return download.mock.calls.length;
+    }
+    return { settings, download, logInAt };
+  }
+
+  test.each(['', 'listener.name.nodes.', 'listener.name.nodes.oauthbearer.'])(
+    'requests and renews tokens as the settings with the prefix "%s" say',
+    async (prefix) => {
+      const { download, logInAt } = setUp(prefix);
+      expect([await logInAt(0), await logInAt(59), await logInAt(60)]).toEqual([1, 1, 2]);
+      const [url, { request }] = download.mock.calls[0];
+      expect(url).toBe('https://identity.test/token');
+      expect(request.headers.authorization).toBe(`Basic ${btoa('node:a~b+c/=')}`);
+      expect(new URLSearchParams(request.body).get('scope')).toBe('api://kafka/.default');
+    },
+  );
+
+  test('follows a dynamic change of sasl.login.refresh.window.factor', async () => {
+    const { settings, logInAt } = setUp('');
+    await logInAt(0);
+    settings.applyDynamic(new Map([['sasl.login.refresh.window.factor', '0.5']]), new Map());
+    expect(await logInAt(50)).toBe(2);
   });
 });
