@@ -37,9 +37,10 @@ export class SaslListener {
     return this.context.settings.ofMechanism(mechanism).get('connections.max.reauth.ms');
   }
 
-  /** The largest request that a client may send before it has authenticated. */
-  get maxReceiveBytes(): number {
-    return this.context.settings.get('sasl.server.max.receive.size');
+  /** The largest request that a client may send before it has authenticated, if that has a limit. */
+  get maxReceiveBytes(): number | undefined {
+    const bytes = this.context.settings.get('sasl.server.max.receive.size');
+    return bytes === -1 ? undefined : bytes;
   }
 
   /** How long the response to a failed authentication is delayed. */

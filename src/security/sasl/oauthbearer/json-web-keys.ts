@@ -101,9 +101,9 @@ export class JsonWebKeys {
       if (this.#isFile) return createLocalJWKSet(this.#readFile());
       this.#keys = createLocalJWKSet(parse(await network.download(this.#url, LIMITS)));
       this.#backoffMs = 0;
-      // Rate-limit downloads, because any client can send a token with an unknown key.
-      this.#retryAtMs = after(this.#nowMs, maxBackoffMs);
       const refreshMs = settings.get('sasl.oauthbearer.jwks.endpoint.refresh.ms');
+      // Rate-limit downloads, because any client can send a token with an unknown key.
+      this.#retryAtMs = after(this.#nowMs, Math.min(maxBackoffMs, refreshMs));
       this.#refreshAtMs = after(this.#nowMs, refreshMs);
       return this.#keys;
     } catch (error) {

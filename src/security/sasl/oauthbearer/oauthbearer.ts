@@ -39,8 +39,18 @@ function createValidator(context: SaslContext): TokenValidator {
   );
 }
 
-/** As in Kafka, unsecured tokens are accepted only if `sasl.jaas.config` has the login module. */
+/** Reads the login module for each token, because a dynamic setting can replace it. */
 function withLoginModule(context: SaslContext): TokenValidator {
+  readLoginModule(context);
+  context.logger.warn('anyone can connect as any user: OAUTHBEARER tokens need no signature', {
+    listener: context.listener,
+    fix: 'set sasl.oauthbearer.jwks.endpoint.url, except in tests',
+  });
+  return { validate: (token) => readLoginModule(context).validate(token) };
+}
+
+/** As in Kafka, unsecured tokens are accepted only if `sasl.jaas.config` has the login module. */
+function readLoginModule(context: SaslContext): TokenValidator {
   const { listener, settings } = context;
   const setting = jaasSetting(listener, 'OAUTHBEARER');
   const text = settings.get('sasl.jaas.config');

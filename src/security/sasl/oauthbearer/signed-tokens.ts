@@ -27,7 +27,7 @@ export function signedTokens(context: SaslContext): TokenValidator {
     clockTolerance: settings.get('sasl.oauthbearer.clock.skew.seconds'),
     requiredClaims: ['exp', 'iat'],
     ...(audience.length > 0 && { audience }),
-    ...(issuer !== null && { issuer }),
+    ...(issuer && { issuer }),
   };
 
   return {
@@ -66,6 +66,10 @@ function checkSettings({ listener, settings, logger }: SaslContext): void {
     );
   if (settings.get('sasl.oauthbearer.jwks.endpoint.url') === null) {
     throw required('sasl.oauthbearer.jwks.endpoint.url', 'verify the signatures of tokens');
+  }
+  for (const claim of ['sub', 'scope'] as const) {
+    const setting = `sasl.oauthbearer.${claim}.claim.name` as const;
+    if (settings.get(setting) === '') throw required(setting, 'name a claim, but it is empty');
   }
   const optional = [
     [

@@ -13,7 +13,7 @@ type Claims = Readonly<Record<string, unknown>>;
 
 /** `options` are those of the login module. */
 export function unsecuredTokens(
-  { listener, clock, logger }: Pick<SaslContext, 'listener' | 'clock' | 'logger'>,
+  { listener, clock }: Pick<SaslContext, 'listener' | 'clock'>,
   options: ReadonlyMap<string, string>,
 ): TokenValidator {
   const option = (name: string): string => options.get(`unsecuredValidator${name}`)?.trim() ?? '';
@@ -27,10 +27,6 @@ export function unsecuredTokens(
         'unsecuredValidatorAllowableClockSkewMs to a number of milliseconds.',
     );
   }
-  logger.warn('anyone can connect as any user: OAUTHBEARER tokens need no signature', {
-    listener,
-    fix: 'set sasl.oauthbearer.jwks.endpoint.url, except in tests',
-  });
 
   return {
     validate(token): ValidToken {
