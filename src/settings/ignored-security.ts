@@ -87,6 +87,9 @@ const PROTECTIONS = [
   'ssl.truststore.certificates',
   'ssl.truststore.location',
 ];
+/** These also decide who has access, so a prefix that nothing reads must not hide them. */
+const ACCESS_SETTING =
+  /^(super|allow\.everyone|delegation|sasl\.oauthbearer|ottla\.(http|console|metrics|registry))\./;
 const BITNAMI_CLIENT_AUTH = /^tls\.(.+\.)?client\.auth$/;
 /** Names from Strimzi's and Confluent's plug-ins. */
 const OTHER_PROTECTIONS = /^(authorizer\.class|ldap\..+|broker\.users)$/;
@@ -194,7 +197,8 @@ function intendedSetting(name: string, setting: string): string | undefined {
 
 /** As in Kafka, only some prefixes have an effect. */
 function prefixFix(name: string, setting: string): string | undefined {
-  if (name === setting || !PROTECTIONS.includes(setting)) return undefined;
+  const isSecurity = PROTECTIONS.includes(setting) || ACCESS_SETTING.test(setting);
+  if (name === setting || !isSecurity) return undefined;
   if (!/^(ssl|sasl|connections)\./.test(setting)) return `write ${setting} without a prefix`;
   if (name !== name.toLowerCase()) return 'write its name in lower case';
   const mechanism = name.slice(0, -setting.length - 1).split('.')[3];

@@ -45,6 +45,10 @@ test.each([
   ['listener.name.sasl.ssl.ssl.client.auth', 'required'],
   ['listener.name.a.b.c.ssl.client.auth', 'required'],
   ['listener.clients.ssl.client.auth', 'required'],
+  ['listener.name.a.allow.everyone.if.no.acl.found', 'false'],
+  ['listener.name.a.super.users', 'User:admin'],
+  ['listener.name.a.delegation.token.secret.key', 'secret'],
+  ['listener.name.a.ottla.console.read.only', 'true'],
 ])('%s=%s prevents startup', async (name, value) => {
   await expect(WholeNode.start({ [name]: value })).rejects.toThrow(name);
 });
@@ -61,6 +65,13 @@ test.each([
   ],
 ])('%s=%s is accepted', (name, value) => {
   expect(ignoredSecurityProblem(name, value)).toBeUndefined();
+});
+
+test.each([
+  ['listener.name.CLIENTS.oauthbearer.sasl.oauthbearer.sub.claim.name', 'in lower case'],
+  ['listener.name.clients.oauth.sasl.oauthbearer.clock.skew.seconds', 'write listener.name.'],
+])('%s is rejected, because no listener reads that prefix', (name, fix) => {
+  expect(ignoredSecurityProblem(name, '5')).toMatch(fix);
 });
 
 test.each(['KAFKA_TLS_CLIENT_AUTH', 'KAFKA_SSL_CLIENTAUTH'])(
