@@ -37,7 +37,7 @@ export class SaslListener {
     return this.context.settings.ofMechanism(mechanism).get('connections.max.reauth.ms');
   }
 
-  /** The largest request that a client may send before it has authenticated, if that has a limit. */
+  /** The largest request that a client may send before it has authenticated, if limited. */
   get maxReceiveBytes(): number | undefined {
     const bytes = this.context.settings.get('sasl.server.max.receive.size');
     return bytes === -1 ? undefined : bytes;
