@@ -36,6 +36,9 @@ module.exports = {
   ],
   // Only for tests that hang. Tests must also pass on a machine that is ten times as busy.
   testTimeout: 300_000,
+  // A worker with 700 MB needs 0.3 s to exit although nothing keeps it alive, so on a busy machine
+  // it misses the default of 0.5 s. Jest still reports a socket that a test has left open.
+  workerGracefulExitTimeout: 10_000,
   // Slow tests often wait for processes, timers and clients. `npm test` has one worker per core.
   maxWorkers: Math.ceil(availableParallelism() * 1.5),
   // For `npm run test:coverage`. With all of src/, each worker needs 2 GB of memory.
