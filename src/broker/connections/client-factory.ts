@@ -38,8 +38,9 @@ export class ClientFactory {
     const { clock, network, random } = platform;
     this.#context = { clock, network, random, buffers };
     // A wrong login must fail the start. Otherwise it stops the broker at its first replica.
-    if (settings.hasRole('broker'))
+    if (settings.hasRole('broker')) {
       nodeLogin(settings, interBrokerListenerName(settings), platform);
+    }
   }
 
   /** A client for requests to the listener of controllers. */
