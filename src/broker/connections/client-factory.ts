@@ -37,8 +37,9 @@ export class ClientFactory {
     const buffers = channelBuffers();
     const { clock, network, random } = platform;
     this.#context = { clock, network, random, buffers };
-    // A wrong login must fail the start. Otherwise it stops the broker at its first replica.
-    if (settings.hasRole('broker')) {
+    // This throws for a wrong login, which would otherwise stop the node when it first follows a
+    // leader. A node that is only a broker may be the only one, and then needs no login.
+    if (settings.hasRole('broker') && settings.hasRole('controller')) {
       nodeLogin(settings, interBrokerListenerName(settings), platform);
     }
   }

@@ -29,7 +29,9 @@ export function nodeLogin(
   const readDynamic = () => DYNAMIC_LOGIN.map((name) => settings.currentString(name)).join('\n');
   // A single node does not connect to others.
   const isSingleNode =
-    settings.roles.length === 2 && settings.get('controller.quorum.voters').length <= 1;
+    settings.roles.length === 2 &&
+    settings.get('controller.quorum.voters').length <= 1 &&
+    settings.get('controller.quorum.bootstrap.servers').length <= 1;
   let createClient = isSingleNode ? undefined : read();
   let lastDynamic = readDynamic();
   return () => {

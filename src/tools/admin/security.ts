@@ -9,7 +9,6 @@ import type { Platform, TlsSettings } from '../../platform/platform';
 import { parseJaasConfig } from '../../security/sasl/jaas';
 import { readToken, requestToken, tokenClient } from '../../security/sasl/oauthbearer/token-login';
 import { passwordClient, type SaslClient } from '../../security/sasl/sasl-client';
-import type * as CipherSuites from '../../security/tls/cipher-suites';
 import { readKeyStore, readTrustStore } from '../../security/tls/stores';
 import { SECURITY_PROTOCOLS, usesSasl, usesTls } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';
@@ -70,13 +69,10 @@ function readTlsSettings(properties: Properties, files: Platform['files']): TlsS
   const context = { settings: settings.ofListener(''), files };
   const keyEntry = readKeyStore(context);
   const trustedCertificates = readTrustStore(context);
-  // This module loads `node:tls`, which would slow down the start of a command without TLS.
-  const { selectCipherSuites }: typeof CipherSuites = require('../../security/tls/cipher-suites');
-  const { options } = selectCipherSuites('the client', context.settings);
 
   // Java disables the check with an empty value, and librdkafka with `none`.
   const algorithm = properties.get('ssl.endpoint.identification.algorithm')?.trim();
-  let tls: TlsSettings = { ...options, checksHostName: algorithm !== '' && algorithm !== 'none' };
+  let tls: TlsSettings = { checksHostName: algorithm !== '' && algorithm !== 'none' };
   if (trustedCertificates) tls = { ...tls, ca: trustedCertificates.join('') };
   if (keyEntry === undefined) return tls;
 

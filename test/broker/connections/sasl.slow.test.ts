@@ -237,3 +237,12 @@ describe('a dynamic change of the login between brokers', () => {
     );
   });
 });
+
+test('a single broker with a separate controller needs no login of its own, as in Kafka 4.4', async () => {
+  const users = `${MODULES}.plain.PlainLoginModule required user_node="node-secret";`;
+  const cluster = await startCluster(
+    { 'listener.name.plaintext.plain.sasl.jaas.config': users },
+    { roles: ['controller', 'broker'] },
+  );
+  expect(cluster.broker(2).services.image().broker(2)).toBeDefined();
+});

@@ -41,6 +41,7 @@ function createValidator(context: SaslContext): TokenValidator {
 
 /** Reads the login module for each token, because a dynamic setting can replace it. */
 function withLoginModule(context: SaslContext): TokenValidator {
+  // An invalid module must fail the start, and not the first login.
   readLoginModule(context);
   context.logger.warn('anyone can connect as any user: OAUTHBEARER tokens need no signature', {
     listener: context.listener,
