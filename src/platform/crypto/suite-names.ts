@@ -41,5 +41,8 @@ export const versionOf = (suite: string): TlsVersion =>
   suite.startsWith('TLS_') ? 'TLSv1.3' : 'TLSv1.2';
 
 /** A suite of TLS 1.2 needs a server with an RSA key, unless its name says ECDSA. */
-export const fitsKey = (suite: string, keyType: string): boolean =>
-  versionOf(suite) === 'TLSv1.3' || suite.includes('ECDSA') !== keyType.startsWith('rsa');
+export function fitsKey(suite: string, keyType: string): boolean {
+  if (versionOf(suite) === 'TLSv1.3') return true;
+  const needsRsa = !suite.includes('ECDSA');
+  return needsRsa === keyType.startsWith('rsa');
+}

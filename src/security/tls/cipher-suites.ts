@@ -18,17 +18,17 @@ const OLD_VERSIONS = ['TLSv1', 'TLSv1.1'];
  * handshake could succeed. Only a server passes `keyType`, because a client's key limits no suite.
  */
 export function selectCipherSuites(
-  owner: string,
+  listener: string,
   settings: ScopedSettings,
   keyType?: string,
 ): { options: TlsSettings; skipped: readonly string[] } {
-  const versions = readVersions(owner, settings);
-  // librdkafka's users separate the names by colons.
+  const versions = readVersions(listener, settings);
+  // OpenSSL's lists separate the names by colons.
   const names = settings.get('ssl.cipher.suites').flatMap((item) => item.split(':'));
   if (names.length === 0) return { options: toRange(versions), skipped: [] };
 
   const invalid = (what: string): OperatorError =>
-    new OperatorError(`ssl.cipher.suites of ${owner} contains ${what}.`);
+    new OperatorError(`ssl.cipher.suites of the listener ${listener} contains ${what}.`);
   if (!canLimitSuites()) throw invalid('a list that Bun and Deno cannot enforce: use Node.js');
   // If we skipped one of OpenSSL's rules, such as `!SHA1`, we could allow what it forbids.
   const rule = names.find((name) => /^-|[!+@]/.test(name));
@@ -47,13 +47,14 @@ export function selectCipherSuites(
   };
 }
 
-function readVersions(owner: string, settings: ScopedSettings): readonly TlsVersion[] {
+function readVersions(listener: string, settings: ScopedSettings): readonly TlsVersion[] {
   const names = settings.get('ssl.enabled.protocols');
   const unknown = names.find((name) => ![...VERSIONS, ...OLD_VERSIONS].includes(name));
   const versions = VERSIONS.filter((version) => names.length === 0 || names.includes(version));
   if (unknown === undefined && versions.length > 0) return versions;
   throw new OperatorError(
-    `ssl.enabled.protocols of ${owner} contains '${unknown ?? names}': use ${VERSIONS.join(', ')}.`,
+    `ssl.enabled.protocols of the listener ${listener} contains '${unknown ?? names}': ` +
+      `use ${VERSIONS.join(', ')}.`,
   );
 }
 

@@ -116,7 +116,7 @@ export class ListenerTls {
     const entry = readKeyStore(context);
     const trusted = readTrustStore(context);
     const keyType = isRemote ? undefined : entry?.key.asymmetricKeyType;
-    const { options, skipped } = selectCipherSuites(`the listener ${name}`, settings, keyType);
+    const { options, skipped } = selectCipherSuites(name, settings, keyType);
     if (skipped.length > 0) {
       const fields = { listener: name, skipped: skipped.join(',') };
       this.platform.log.warn('ssl.cipher.suites contains unsupported suites', fields);

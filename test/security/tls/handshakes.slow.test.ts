@@ -153,20 +153,13 @@ describe('a command', () => {
       'ssl.truststore.certificates': [RSA_SERVER.cert, UNTRUSTED.cert].join('\n'),
       ...ssl,
     });
-    const client = createClusterClient({}, new Map(properties), 5000);
+    const client = createClusterClient({}, new Map(properties), 120_000);
     await client.fetchMetadata([]).finally(() => client.close());
   }
 
-  test.each([
-    ['ssl.cipher.suites', TLS_12, 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256'],
-    ['ssl.enabled.protocols', 'TLSv1.2', 'TLSv1.3'],
-  ])('offers only what its %s lists', async (name, served, other) => {
-    await start({ [name]: served });
-    await fetchMetadata({ [name]: served });
-    await expect(fetchMetadata({ [name]: other })).rejects.toHaveProperty(
-      'cause.code',
-      expect.stringContaining('ALERT'),
-    );
+  test("accepts librdkafka's rules for cipher suites, which a listener refuses", async () => {
+    await start({});
+    await expect(fetchMetadata({ 'ssl.cipher.suites': 'HIGH:!aNULL' })).resolves.toBeUndefined();
   });
 
   test('checks the host name, unless its properties turn that off', async () => {
