@@ -12,5 +12,9 @@ export const ANY_FREE_PORT = 0;
 export const isLoopback = (host: string): boolean =>
   /^(localhost|(::ffff:)?127\.[\d.]+|[0:]*:0*1)$/i.test(host);
 
+/** Also accepts names that only some resolvers know, such as `kafka.localhost` (RFC 6761). */
+export const isLoopbackName = (host: string): boolean =>
+  isLoopback(host) || /^((.+\.|ip6-)?localhost|localhost\.localdomain)\.?$/i.test(host);
+
 /** A dual-stack socket reports an IPv4 address as `::ffff:a.b.c.d`; Kafka prints `a.b.c.d`. */
 export const plainAddress = (address: string): string => address.replace(/^::ffff:(?=\d+\.)/, '');

@@ -4,7 +4,7 @@
  * Docker.
  */
 import { isIP } from 'node:net';
-import { ANY_FREE_PORT, isLoopback } from '../../base/addresses';
+import { ANY_FREE_PORT, isLoopback, isLoopbackName } from '../../base/addresses';
 import { withDefaultListener } from '../../broker/plan/complete-plans';
 import {
   findPlaintextListener,
@@ -83,9 +83,10 @@ export function restrictToLoopback(
   const listeners = plan.listeners.map((listener) => {
     if (staysOpen?.(listener.name)) return listener;
     const advertisedHost = named(plan.advertised, listener.name)?.host ?? 'localhost';
-    if (!isLoopback(advertisedHost) || isLoopback(listener.host)) return listener;
+    if (!isLoopbackName(advertisedHost) || isLoopback(listener.host)) return listener;
     // Binding `localhost` also serves the clients that try the IPv6 loopback address.
-    return { ...listener, host: advertisedHost === '127.0.0.1' ? 'localhost' : advertisedHost };
+    const isOtherAddress = isIP(advertisedHost) !== 0 && advertisedHost !== '127.0.0.1';
+    return { ...listener, host: isOtherAddress ? advertisedHost : 'localhost' };
   });
   return { ...plan, listeners };
 }

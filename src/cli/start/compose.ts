@@ -155,7 +155,8 @@ async function planSingleNode(
     ? await adaptToHost(node.plan, platform.log)
     : { ...node.plan, bootstrapServers: [] };
   const settings = collectSettings(options);
-  // `host` and `advertisedHost` can open only the main listener.
+  // `host` and `advertisedHost` can open only the main listener. The others close first, because
+  // `advertisedHost` advertises them under this machine's name if the file advertises none.
   if (!joinsOtherNodes && !settings.has('advertised.listeners')) {
     filePlan = restrictToLoopback(filePlan, (name) => name === mainListener);
   }

@@ -5,7 +5,7 @@
  * Every start loads this file, so it requires the code for rarer options only where they are used.
  */
 import { resolve } from 'node:path';
-import { ANY_FREE_PORT, DEFAULT_PORT, isLoopback } from '../../base/addresses';
+import { ANY_FREE_PORT, DEFAULT_PORT, isLoopbackName } from '../../base/addresses';
 import { adviseDataDir } from '../../base/dir-locked-error';
 import { OperatorError } from '../../base/operator-error';
 import { nodeIdOf } from '../../broker/format/existing-dir';
@@ -85,7 +85,7 @@ export function prefersPlaintext(options: NodeOptions): boolean {
   const { users, usersFile, tls, host = 'localhost', advertisedHost = 'localhost' } = options;
   if (parseUsers(users).size > 0 || usersFile !== undefined || tls) return false;
   if (collectSettings(options).has('listeners')) return false;
-  return isLoopback(host) && isLoopback(advertisedHost);
+  return isLoopbackName(host) && isLoopbackName(advertisedHost);
 }
 
 function planSingleNode(
