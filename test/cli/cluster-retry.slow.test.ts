@@ -51,11 +51,11 @@ test.each([
 });
 
 describe.each(['--http-port', '--registry-port'])('%s', (flag) => {
-  test('can change if it was busy', async () => {
+  test('does not fix the ports of the nodes if it was busy', async () => {
     const port = await reservePair();
     await occupy(port);
     await expectFailure(['--port', '0', flag, `${port}`], 'in use');
-    await expectStart('--port', '0', flag, '0');
+    await expectStart('--port', `${await reservePair()}`, flag, '0');
   });
 
   test('does not fix the ports of the nodes if it overlaps them', async () => {

@@ -100,9 +100,12 @@ export async function runCluster(options: ClusterOptions): Promise<void> {
   const cluster = storedCluster ?? (await createCluster(dir, options, platform));
   lockClusterDir(dir, platform);
   const services = await chooseServicePorts(cluster, settings, options, platform);
-  // The file fixes the ports of the nodes, so they must work before it exists.
+  // The file fixes the ports of the nodes, so they must work before it exists. With the setting
+  // `listeners`, the nodes do not use them.
   const alternative = storedCluster ? 'another --data and --port' : 'another --port';
-  if (!settings.has('listeners')) await checkNodePorts(cluster, alternative, platform);
+  if (!settings.has('listeners')) {
+    await checkPorts(listNodePorts(cluster.nodes), alternative, platform);
+  }
   if (storedCluster === undefined) await writeCluster(dir, cluster, platform);
 
   // The relay opens first, so that a busy port fails the command before any node runs. It keeps
@@ -214,8 +217,8 @@ async function createCluster(
   });
 }
 
-async function checkNodePorts({ nodes }: LocalCluster, alternative: string, platform: Platform) {
-  for (const port of listNodePorts(nodes)) {
+async function checkPorts(ports: readonly number[], alternative: string, platform: Platform) {
+  for (const port of ports) {
     if (await isPortAvailable(platform, port)) continue;
     throw new ExitError(
       USAGE,
@@ -252,6 +255,7 @@ async function chooseServicePorts(
     if (ports.some((port) => usedPorts.includes(port))) {
       throw new ExitError(USAGE, `ottla: ${flag} overlaps other ports of the cluster: change it.`);
     }
+    await checkPorts(ports, `another ${flag}`, platform);
     usedPorts.push(...ports);
     const relayPort = relayPosition === 'first' ? ports[0] : ports.at(-1);
     invariant(relayPort !== undefined, 'there is one more port than there are nodes');
@@ -270,7 +274,7 @@ async function chooseServicePorts(
 
 /**
  * Returns free ports that are not in `usedPorts` if `firstPort` is 0. Otherwise it returns
- * consecutive ports unchecked, and a conflict shows when they are opened.
+ * consecutive ports, which the caller checks.
  */
 async function choosePorts(
   firstPort: number,
