@@ -48,8 +48,8 @@ export class LeniencyWarnings {
     this.#hasReportedNewTopic = true;
     const { clientId } = session;
     const fix =
-      'With Kafka, send() retries but subscribe() fails, ' +
-      'so create it first (option topics, --topics)';
+      'With Apache Kafka, send() retries but subscribe() fails, ' +
+      'so list it in topics or --topics';
     if (this.destination === 'log') {
       const fields = { ...session.logFields, clientId, topic, fix };
       logger.warn('client asked for a missing topic, which ottla has created', fields);

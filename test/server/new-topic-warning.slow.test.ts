@@ -8,7 +8,7 @@ import '../support/patch-kafkajs';
 
 const WARNING =
   'ottla: created the missing topic "orders" for the client "shop". ' +
-  'With Kafka, send() retries but subscribe() fails, so create it first (option topics, --topics).\n';
+  'With Apache Kafka, send() retries but subscribe() fails, so list it in topics or --topics.\n';
 const KAFKA_ERROR = 'This server does not host this topic-partition';
 
 const kafkaAt = (brokers: string[]) =>

@@ -111,6 +111,7 @@ function readReadyLine(socket: Socket): Promise<string | undefined> {
   // The first process can reset the connection at any time by exiting.
   socket.on('error', () => undefined);
   return readLine(socket).catch((error: unknown) => {
+    // A line that is too long would come again, so another attempt cannot help.
     if (systemErrorCode(error) === undefined) throw error;
     return undefined;
   });
