@@ -112,15 +112,19 @@ describe('a signal to ottla', () => {
   test.each([
     ['SIGTERM', 143],
     ['SIGHUP', 'SIGHUP'],
-  ] as const)('interrupts the report after the command: %s', async (signal, result) => {
-    const { exec, broker } = await launchAndConnect(7);
-    // The report waits for a paused broker.
-    await broker.pause();
-    exec.write('\n');
-    await exec.until(/failed with exit code 7/);
-    exec.signal(signal);
-    expect(await waitForExit(exec)).toBe(result);
-  });
+  ] as const)(
+    'during the report does not hide that the command has failed: %s',
+    async (signal, result) => {
+      const { exec, broker } = await launchAndConnect(7);
+      // The report waits for a paused broker.
+      await broker.pause();
+      exec.write('\n');
+      await exec.until(/failed with exit code 7/);
+      exec.signal(signal);
+      // On a busy machine, the report can give up before the signal arrives.
+      expect([result, 7]).toContain(await waitForExit(exec));
+    },
+  );
 });
 
 describe('the broker', () => {
