@@ -1,6 +1,6 @@
 /**
  * Patches two bugs of KafkaJS 2.2.4. Import this file wherever a node stops while a consumer runs,
- * or where clients stay connected for long.
+ * where clients stay connected for long, and in all tests of `npm test`.
  */
 const runner = require('kafkajs/src/consumer/runner').prototype;
 const requestQueue = require('kafkajs/src/network/requestQueue').prototype;
@@ -20,7 +20,8 @@ runner.fetch = function (nodeId) {
 
 /**
  * After its first response, each connection checks its empty queue every millisecond, which costs
- * much CPU time. A request that enters the queue schedules its own check.
+ * much CPU time and causes a TimeoutNegativeWarning on a new Node.js.
+ * A request that enters the queue schedules its own check.
  */
 requestQueue.scheduleCheckPendingRequests = function () {
   if (this.pending.length > 0) scheduleCheckPendingRequests.call(this);

@@ -1,4 +1,5 @@
 /** Starts one broker per test file, and kafkajs clients whose warnings are recorded. */
+import '../../../test/support/patch-kafkajs';
 import {
   type Consumer,
   type EachMessagePayload,

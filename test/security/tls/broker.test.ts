@@ -1,4 +1,5 @@
 import { Kafka, logLevel } from 'kafkajs';
+import '../../support/patch-kafkajs';
 import { type RunningBroker, startBroker } from '../../../src';
 import { AUTHORITY, CLIENT, SERVER } from '../../support/certificates';
 

@@ -1,4 +1,5 @@
 /** Small KafkaJS services in the group `billing` that read `orders` and write `invoices`. */
+import '../../support/patch-kafkajs';
 import {
   type Consumer,
   type EachMessagePayload,

@@ -1,4 +1,5 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import '../../support/patch-kafkajs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type EachMessagePayload, Kafka, logLevel } from 'kafkajs';

@@ -1,4 +1,5 @@
 /** What the tests of the Cluster and Controls views share. */
+import '../../support/patch-kafkajs';
 import { Kafka, logLevel } from 'kafkajs';
 
 export const WITH_ACLS = {

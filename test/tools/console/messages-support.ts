@@ -1,4 +1,5 @@
 /** For the tests of the Messages view. */
+import '../../support/patch-kafkajs';
 import { Kafka, logLevel } from 'kafkajs';
 import { TopicClient } from '../../../compat-tests/support/topic-client';
 import type { RunningBroker } from '../../../src';

@@ -1,4 +1,5 @@
 import { Kafka, logLevel, type SASLOptions } from 'kafkajs';
+import '../../../support/patch-kafkajs';
 import { Channel, channelBuffers } from '../../../../src/client/channel';
 import { nodePlatform } from '../../../../src/platform/node';
 import { AlterUserScramCredentials } from '../../../../src/protocol/apis/alter-user-scram-credentials';

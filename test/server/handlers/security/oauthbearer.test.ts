@@ -1,4 +1,5 @@
 import { createServer, type Server } from 'node:http';
+import '../../../support/patch-kafkajs';
 import type { AddressInfo } from 'node:net';
 import { Kafka, logLevel } from 'kafkajs';
 import { Metadata } from '../../../../src/protocol/apis/metadata';
