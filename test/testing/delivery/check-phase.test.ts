@@ -1,17 +1,23 @@
 import type { Clock } from '../../../src/platform/platform';
+import { EndTxn } from '../../../src/protocol/apis/end-txn';
+import { Produce } from '../../../src/protocol/apis/produce';
 import { TxnOffsetCommit } from '../../../src/protocol/apis/txn-offset-commit';
 import { CheckPhase } from '../../../src/testing/delivery/check/check-phase';
 import type { ClientRequest } from '../../../src/testing/traffic/traffic';
 
 type Options = ConstructorParameters<typeof CheckPhase>[0];
 
-function txnOffsetCommit(group: string, committedOffset: number): ClientRequest {
-  const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset }] }];
+function createRequest(api: { name: string }, body: object, groups: string[] = []): ClientRequest {
   return {
-    entry: { api: 'TxnOffsetCommit', groups: [group], transactionalId: 'billing-1' },
-    request: { handler: { api: TxnOffsetCommit }, apiVersion: 3, body: { topics } },
+    entry: { api: api.name, groups, transactionalId: 'billing-1' },
+    request: { handler: { api }, apiVersion: 3, body },
     services: { image: () => undefined },
   } as unknown as ClientRequest;
+}
+
+function txnOffsetCommit(group: string, committedOffset: number): ClientRequest {
+  const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset }] }];
+  return createRequest(TxnOffsetCommit, { topics }, [group]);
 }
 
 test.each([
@@ -26,4 +32,22 @@ test.each([
     await phase.handle(txnOffsetCommit(group, offset), () => ({ topics: [] }));
   }
   expect(phase.isQuiet(12_000)).toBe(isQuiet);
+});
+
+test('the quiet period starts again when a slow transaction commits its output', async () => {
+  let nowMs = 0;
+  const clock = { monotonicMs: () => nowMs } as Clock;
+  const options = { group: 'billing', outputs: ['invoices'], deadLetters: [] };
+  const phase = new CheckPhase(options as unknown as Options, clock, new Map());
+  const topicData = [{ name: 'invoices', partitionData: [{ index: 0, records: null }] }];
+  await phase.handle(createRequest(Produce, { topicData, acks: -1 }), () => ({}));
+  expect(phase.hasOpenOutput).toBe(true);
+
+  nowMs = 5000;
+  const commit = createRequest(EndTxn, { transactionalId: 'billing-1', committed: true });
+  await phase.handle(commit, () => ({ errorCode: 0 }));
+  expect(phase.hasOpenOutput).toBe(false);
+  expect(phase.isQuiet(1000)).toBe(false);
+  nowMs += 1000;
+  expect(phase.isQuiet(1000)).toBe(true);
 });

@@ -2,7 +2,9 @@
  * The checks mostly wait, so they run at the same time. compat-tests/testing/guarantees has other
  * clients.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import { type GuaranteeCheck, startBroker, startCluster } from '../../../src';
+import { PRODUCER_QUIET_PERIOD_MS } from '../../../src/testing/delivery/check/durations';
 import { LONG_TIMEOUT } from '../state/support';
 import { atomic, awaitsSend, type Handler, startService, TOPICS } from './services';
 
@@ -271,6 +273,19 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'while its write to invoices was in an open transaction',
   ],
   [
+    'finds an early commit although a transaction stays open for longer than the quiet period',
+    async ({ transaction, commit, send }) => {
+      await commit();
+      await transaction(async (steps) => {
+        await send();
+        await delay(2 * PRODUCER_QUIET_PERIOD_MS);
+        await steps.commit();
+      });
+    },
+    MANUAL_COMMITS,
+    /^billing loses messages: it committed offset 2 of orders-0 before its write/,
+  ],
+  [
     'finds a transaction without the offsets',
     offsetsAfterwards,
     EXACTLY_ONCE,
@@ -314,6 +329,12 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     ({ send }, { message }) => (message.offset === '1' ? send().then(() => send()) : send()),
     {},
     `${INCONCLUSIVE}input 1 had 1 effect in invoices, but the next 3 inputs had 4`,
+  ],
+  [
+    'is inconclusive if a transaction with an output stays open',
+    ({ transaction, send }) => transaction(async () => void (await send())),
+    { timeout: 15_000 },
+    /^The check .* their transaction stayed open/,
   ],
   [
     'is inconclusive without input',

@@ -74,7 +74,11 @@ async function finishMeasurement(driver: CheckDriver): Promise<void> {
     if (!hasEffect) throw driver.createInconclusiveError(describeMissingEffect(driver, sink));
   }
   const isQuiet = await driver.waitUntilQuiet();
-  if (!isQuiet) throw driver.createInconclusiveError('messages kept arriving in its output topics');
+  if (!isQuiet) {
+    throw driver.createInconclusiveError(
+      'messages kept arriving in its output topics, or their transaction stayed open',
+    );
+  }
 
   baseline.addUsualTopics(phase.findUndeclaredTopics(phase.writes));
   const [firstCommit] = phase.commits;

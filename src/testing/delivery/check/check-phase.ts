@@ -117,12 +117,21 @@ export class CheckPhase implements Stage {
     return this.#hasRejectedOffsets;
   }
 
+  /** Whether a write to an output topic is in a transaction that has not ended. */
+  get hasOpenOutput(): boolean {
+    const { outputs } = this.options;
+    return this.#writes.some(({ topic, state }) => state === 'open' && outputs.includes(topic));
+  }
+
   addInput(input: number): void {
     this.#inputs.push(input);
     this.timeline.add(`the test produced input ${input}`);
   }
 
-  /** Whether no write is in flight, and there was no output, join or new offset for this long. */
+  /**
+   * Whether no write is in flight, and for this long there was no output, no commit of an output's
+   * transaction, no join and no new offset.
+   */
   isQuiet(durationMs: number): boolean {
     const isSending = this.#writes.some(({ state }) => state === 'sent');
     return !isSending && this.clock.monotonicMs() - this.#lastActivityMs >= durationMs;
@@ -296,6 +305,7 @@ export class CheckPhase implements Stage {
     if (hasOffsets) {
       this.timeline.add(`${group} asked to commit a transaction with its offsets`);
     } else if (hasOutput) {
+      this.markActive();
       // The service commits its offsets separately. One hold shows whether it waits for EndTxn.
       const isHeld = this.faults.isHoldingOutput && !this.#hasHeldEndTxn;
       const event = `${group} asked to commit a transaction without its offsets`;

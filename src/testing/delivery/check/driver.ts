@@ -208,10 +208,14 @@ export class CheckDriver {
     }
   }
 
-  /** Waits for a pause in the service's writes and commits. Returns false if there is none. */
+  /**
+   * Waits for a pause in the service's writes and commits. Returns false if there is none. An open
+   * transaction is no pause, because its writes count as effects only after its commit.
+   */
   waitUntilQuiet(): Promise<boolean> {
     const timeoutMs = this.settings.timeout + this.#quietPeriodMs;
-    return this.waitUntil(() => this.phase.isQuiet(this.#quietPeriodMs), timeoutMs);
+    const isQuiet = () => !this.phase.hasOpenOutput && this.phase.isQuiet(this.#quietPeriodMs);
+    return this.waitUntil(isQuiet, timeoutMs);
   }
 
   /** Like `waitUntil`, but throws as soon as a commit lacks its effects in one of `sinks`. */
