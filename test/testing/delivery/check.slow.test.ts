@@ -333,7 +333,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
   [
     'is inconclusive if a transaction with an output stays open',
     ({ transaction, send }) => transaction(async () => void (await send())),
-    { timeout: 15_000 },
+    {},
     /^The check .* their transaction stayed open/,
   ],
   [
