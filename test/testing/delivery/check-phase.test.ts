@@ -34,7 +34,10 @@ test.each([
   expect(phase.isQuiet(12_000)).toBe(isQuiet);
 });
 
-test('the quiet period starts again when a slow transaction commits its output', async () => {
+test.each([
+  ['commits', true],
+  ['aborts', false],
+])('the quiet period starts again when a slow transaction %s', async (_name, committed) => {
   let nowMs = 0;
   const clock = { monotonicMs: () => nowMs } as Clock;
   const options = { group: 'billing', outputs: ['invoices'], deadLetters: [] };
@@ -44,8 +47,8 @@ test('the quiet period starts again when a slow transaction commits its output',
   expect(phase.hasOpenOutput).toBe(true);
 
   nowMs = 5000;
-  const commit = createRequest(EndTxn, { transactionalId: 'billing-1', committed: true });
-  await phase.handle(commit, () => ({ errorCode: 0 }));
+  const endTxn = createRequest(EndTxn, { transactionalId: 'billing-1', committed });
+  await phase.handle(endTxn, () => ({ errorCode: 0 }));
   expect(phase.hasOpenOutput).toBe(false);
   expect(phase.isQuiet(1000)).toBe(false);
   nowMs += 1000;

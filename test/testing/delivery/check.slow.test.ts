@@ -331,10 +331,10 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     `${INCONCLUSIVE}input 1 had 1 effect in invoices, but the next 3 inputs had 4`,
   ],
   [
-    'is inconclusive if a transaction with an output stays open',
+    'is inconclusive if the service does not end a transaction with an output',
     ({ transaction, send }) => transaction(async () => void (await send())),
     {},
-    /^The check .* their transaction stayed open/,
+    /^The check .* it did not end their transaction/,
   ],
   [
     'is inconclusive without input',

@@ -76,7 +76,7 @@ async function finishMeasurement(driver: CheckDriver): Promise<void> {
   const isQuiet = await driver.waitUntilQuiet();
   if (!isQuiet) {
     throw driver.createInconclusiveError(
-      'messages kept arriving in its output topics, or their transaction stayed open',
+      'messages kept arriving in its output topics, or it did not end their transaction',
     );
   }
 

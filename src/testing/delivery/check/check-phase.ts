@@ -117,7 +117,7 @@ export class CheckPhase implements Stage {
     return this.#hasRejectedOffsets;
   }
 
-  /** Whether a write to an output topic is in a transaction that has not ended. */
+  /** Whether a write to an output topic is in a transaction that its producer has not ended. */
   get hasOpenOutput(): boolean {
     const { outputs } = this.options;
     return this.#writes.some(({ topic, state }) => state === 'open' && outputs.includes(topic));
@@ -129,7 +129,7 @@ export class CheckPhase implements Stage {
   }
 
   /**
-   * Whether no write is in flight, and for this long there was no output, no commit of an output's
+   * Whether no write is in flight, and for this long there was no output, no end of an output's
    * transaction, no join and no new offset.
    */
   isQuiet(durationMs: number): boolean {
@@ -295,6 +295,7 @@ export class CheckPhase implements Stage {
     const writes = this.#findOpenWrites(transactionalId);
     const hasOffsets = positions.length > 0;
     const hasOutput = writes.some(({ topic }) => outputs.includes(topic));
+    if (hasOutput) this.markActive();
 
     if (!committed) {
       if (hasOffsets || hasOutput) this.timeline.add(`${group} aborted a transaction`);
@@ -305,7 +306,6 @@ export class CheckPhase implements Stage {
     if (hasOffsets) {
       this.timeline.add(`${group} asked to commit a transaction with its offsets`);
     } else if (hasOutput) {
-      this.markActive();
       // The service commits its offsets separately. One hold shows whether it waits for EndTxn.
       const isHeld = this.faults.isHoldingOutput && !this.#hasHeldEndTxn;
       const event = `${group} asked to commit a transaction without its offsets`;
