@@ -251,7 +251,8 @@ export async function waitForPort(port: number, server: Server, intervalMs = 100
       });
       socket.once('error', () => resolve(false));
     });
-    if (!isOpen && server.exitCode !== null) throw new Error(`the server ended:\n${server.output}`);
+    const hasEnded = server.exitCode !== null || server.signalCode !== null;
+    if (!isOpen && hasEnded) throw new Error(`the server ended:\n${server.output}`);
     return isOpen;
   };
   await until(attempt, { timeoutMs: TEST_TIMEOUT_MS, intervalMs });

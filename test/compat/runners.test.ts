@@ -6,8 +6,9 @@ import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import * as kafkajs from '../../compat-tests/clients/kafkajs/results';
 import * as librdkafka from '../../compat-tests/clients/librdkafka/build';
+import { waitForPort } from '../../compat-tests/support/apache-kafka';
 import { neededSettings } from '../../compat-tests/support/docs';
-import { freePorts, reserve } from '../../compat-tests/support/free-port';
+import { freePort, freePorts, reserve } from '../../compat-tests/support/free-port';
 import { watchForCrash } from '../../compat-tests/support/ottla';
 import { Server } from '../../compat-tests/support/process';
 import { runSuites } from '../../compat-tests/support/runner';
@@ -264,6 +265,16 @@ describe('waiting for a condition', () => {
 
   test('untilNoError ends with the error of the action after its timeout', async () => {
     await expect(untilNoError(broken, { timeoutMs: 0 })).rejects.toThrow('it broke');
+  });
+});
+
+describe('waiting for a port', () => {
+  test.each([
+    ['exits', 'process.exit(1)'],
+    ['is killed', "process.kill(process.pid, 'SIGKILL')"],
+  ])('fails if the server %s', async (_name, script) => {
+    const server = new Server(process.execPath, ['-e', script]);
+    await expect(waitForPort(await freePort(), server)).rejects.toThrow('the server ended');
   });
 });
 
