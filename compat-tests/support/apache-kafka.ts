@@ -5,6 +5,7 @@ import { hash, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { delimiter, dirname, join, resolve } from 'node:path';
+import { errorMessage } from '../../src/base/system-error';
 import { cacheDir } from './cache';
 import { freePort } from './free-port';
 import { JavaTools } from './java-tools';
@@ -117,7 +118,8 @@ export async function missingJars(
     const args = ['-q', '-B', 'dependency:copy-dependencies', '-DoutputDirectory=libs'];
     await runOrThrow(await findMaven(), args, { cwd: dir, timeoutMs: 600_000 });
   } catch (error) {
-    const reason = error instanceof Error ? error.message.split('\n')[0] : String(error);
+    // The command is in the first line, and Maven's reason in the second.
+    const reason = errorMessage(error).split('\n').slice(0, 2).join(' ');
     return `${artifacts[0]?.[1]} could not be fetched: ${reason}`;
   }
   writeFileSync(join(dir, 'complete'), '');
