@@ -29,11 +29,11 @@ const MAX_LINES_OF_A_STEP = 60;
  */
 const FULL_SECONDS = {
   lint: 91,
-  layers: 80,
-  test: 200,
+  layers: 50,
+  test: 302,
   'test:readme': 435,
   'test:slow': 1941,
-  'test:browser': 200,
+  'test:browser': 427,
   simulate: 771,
   fuzz: 796,
 };
