@@ -44,12 +44,12 @@ test.each([
   const phase = new CheckPhase(options as unknown as Options, clock, new Map());
   const topicData = [{ name: 'invoices', partitionData: [{ index: 0, records: null }] }];
   await phase.handle(createRequest(Produce, { topicData, acks: -1 }), () => ({}));
-  expect(phase.hasOpenOutput).toBe(true);
+  expect(phase.hasOpenTransaction).toBe(true);
 
   nowMs = 5000;
   const endTxn = createRequest(EndTxn, { transactionalId: 'billing-1', committed });
   await phase.handle(endTxn, () => ({ errorCode: 0 }));
-  expect(phase.hasOpenOutput).toBe(false);
+  expect(phase.hasOpenTransaction).toBe(false);
   expect(phase.isQuiet(1000)).toBe(false);
   nowMs += 1000;
   expect(phase.isQuiet(1000)).toBe(true);

@@ -118,7 +118,7 @@ export class CheckPhase implements Stage {
   }
 
   /** Whether a write to an output topic is in a transaction that its producer has not ended. */
-  get hasOpenOutput(): boolean {
+  get hasOpenTransaction(): boolean {
     const { outputs } = this.options;
     return this.#writes.some(({ topic, state }) => state === 'open' && outputs.includes(topic));
   }
@@ -129,8 +129,8 @@ export class CheckPhase implements Stage {
   }
 
   /**
-   * Whether no write is in flight, and for this long there was no output, no end of an output's
-   * transaction, no join and no new offset.
+   * Whether no write is in flight, and for this long the service has not written an output, ended a
+   * transaction with an output, joined its group or committed a new offset.
    */
   isQuiet(durationMs: number): boolean {
     const isSending = this.#writes.some(({ state }) => state === 'sent');

@@ -209,12 +209,12 @@ export class CheckDriver {
   }
 
   /**
-   * Waits for a pause in the service's writes and commits. Returns false if there is none. An open
-   * transaction is no pause, because its writes count as effects only after its commit.
+   * Waits for a pause in the service's writes and commits. Returns false if there is none. It also
+   * waits for an open transaction, whose writes count as effects only after its commit.
    */
   waitUntilQuiet(): Promise<boolean> {
     const timeoutMs = this.settings.timeout + this.#quietPeriodMs;
-    const isQuiet = () => !this.phase.hasOpenOutput && this.phase.isQuiet(this.#quietPeriodMs);
+    const isQuiet = () => !this.phase.hasOpenTransaction && this.phase.isQuiet(this.#quietPeriodMs);
     return this.waitUntil(isQuiet, timeoutMs);
   }
 
