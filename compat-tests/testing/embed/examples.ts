@@ -1,7 +1,7 @@
 /** Runs the scripts of examples/package.json with the packed package, and tests Bun and Deno. */
 import { doesNotMatch, equal, match, rejects } from 'node:assert';
 import { createHash } from 'node:crypto';
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { cacheDir, installOnce } from '../../support/cache';
 import { findCodeBlocks, readCodeBlocks } from '../../support/code-blocks';
@@ -213,21 +213,39 @@ const PAGES_WITH_EXAMPLES = [
   'docs/reference/test-helpers.md',
 ];
 
-/** A page's first JavaScript block is a file with one test. Each other one adds a test. */
+/** The hooks that start and stop a page's service: once for the file, or for each test. */
+const LIFETIMES = ['All', 'Each'];
+const SERVICE_HOOKS = /^(before|after)(?:All|Each)\b/gm;
+/** A busy machine hides the races with a waiting Fetch, unless it waits as long as in Kafka. */
+const LONG_FETCH_WAIT =
+  "module.exports.globals.ottla.settings = { 'ottla.fetch.max.wait.ms': 500 };";
+/** In this order, the example of `redeliver()` follows one that leaves a Fetch waiting. */
+const PAGE_SEED = 1;
+
+/**
+ * A page's first JavaScript block is a file with one test. Each other one adds a test. They run in
+ * a shuffled order, once for each lifetime of the service.
+ */
 function createPageCase(path: string): Case {
   return {
     name: `the examples in ${path} work`,
     run: () =>
       inExamples(async (dir) => {
-        const [file, ...bodies] = readCodeBlocks(path, 'js');
+        const [file = '', ...bodies] = readCodeBlocks(path, 'js');
         const tests = bodies.map((body, index) =>
           body.startsWith('describe(')
             ? body
             : `test('example ${index + 2}', async () => {\n${body}});`,
         );
-        writeFileSync(join(dir, 'jest', 'page.test.js'), [file, ...tests].join('\n'));
-        const script = { script: 'jest', args: ['--testTimeout=60000', 'page'] };
-        match(await runScript(dir, script), RegExp(`Tests: +${tests.length + 1} passed`));
+        for (const lifetime of LIFETIMES) {
+          const source = [file.replace(SERVICE_HOOKS, `$1${lifetime}`), ...tests].join('\n');
+          writeFileSync(join(dir, 'jest', `page-before${lifetime}.test.js`), source);
+        }
+        appendFileSync(join(dir, 'jest', 'jest.config.js'), LONG_FETCH_WAIT);
+
+        const args = ['--testTimeout=60000', '--randomize', `--seed=${PAGE_SEED}`, 'page'];
+        const output = await runScript(dir, { script: 'jest', args: [MAX_WORKERS, ...args] });
+        match(output, RegExp(`Tests: +${LIFETIMES.length * (tests.length + 1)} passed`));
       }),
   };
 }
