@@ -174,15 +174,24 @@ export class GroupReads {
       }));
   }
 
-  /** Replaces what the groups have read. The members keep their partitions and connections. */
-  restore(saved: SavedReads): void {
+  /**
+   * Forgets what the groups have skipped. The members keep their partitions and connections. They
+   * also keep their start offsets, because a Fetch that is already waiting gets the next records.
+   */
+  reset(): void {
     this.#assignments.prune();
     for (const entry of this.#assignments.listOwned()) {
       invariant(entry.ownership !== undefined, 'an owned partition has an ownership');
       entry.ownership.reachedOffset = 0;
-      entry.startOffset = undefined;
       entry.skipped = [];
     }
+  }
+
+  /** Replaces what the groups have read. The members must rejoin, and then start to read anew. */
+  restore(saved: SavedReads): void {
+    this.reset();
+    // Otherwise the records that the snapshot has as committed would count as read in this test.
+    for (const entry of this.#assignments.listOwned()) entry.startOffset = undefined;
     for (const { groupId, skipped, ...id } of saved) {
       this.#assignments.getOrCreatePartition(groupId, id).skipped = skipped;
     }

@@ -334,6 +334,32 @@ describe('redeliver(group)', () => {
     expect(received).toEqual(['earlier', 'a', 'a', 'b']);
   });
 
+  test('repeats the first record after each reset, which a waiting Fetch receives', async () => {
+    const broker = await oneBroker({ ...TOPICS, settings: { 'ottla.fetch.max.wait.ms': 500 } });
+    const { received } = await startService(broker, awaitsSend, { maxWaitTimeInMs: 500 });
+    for (const value of ['a', 'b']) {
+      await broker.reset();
+      await order(broker, value);
+      await broker.waitForIdle('billing', LONG_TIMEOUT);
+      await broker.redeliver('billing', LONG_TIMEOUT);
+    }
+    expect(received).toEqual(['a', 'a', 'b', 'b']);
+  });
+
+  test('does not repeat the committed records of a restored snapshot', async () => {
+    const broker = await oneBroker(TOPICS);
+    const { received } = await startService(broker, awaitsSend);
+    await order(broker, 'seed');
+    await broker.waitForIdle('billing', LONG_TIMEOUT);
+    const snapshot = await broker.snapshot();
+    await broker.reset();
+    await broker.restore(snapshot);
+    await order(broker, 'a');
+    await broker.waitForIdle('billing', LONG_TIMEOUT);
+    await broker.redeliver('billing', LONG_TIMEOUT);
+    expect(received).toEqual(['seed', 'a', 'a']);
+  });
+
   test('waits for records that the group has not committed yet', async () => {
     const broker = await oneBroker(TOPICS);
     const { received } = await startService(broker, awaitsSend);

@@ -42,6 +42,7 @@ export async function startService(
     members = 1,
     stopsAtEnd = true,
     readUncommitted = false,
+    maxWaitTimeInMs = 50,
     retry = { initialRetryTime: 5, retries: 5 } as RetryOptions,
   } = {},
 ) {
@@ -52,7 +53,7 @@ export async function startService(
   const consumer = kafka.consumer({
     groupId,
     heartbeatInterval: 100,
-    maxWaitTimeInMs: 50,
+    maxWaitTimeInMs,
     readUncommitted,
   });
   const stop = async () => {

@@ -41,11 +41,11 @@ export function createParts(nodes: RunningNodes, cluster: TestCluster): StatePar
 }
 
 /** Creates the part that knows which records each group has read. */
-function createReadsPart(reads: GroupReads): StatePart<SavedReads> {
+function createReadsPart(reads: GroupReads): StatePart<SavedReads | undefined> {
   return {
-    initial: [],
+    initial: undefined,
     save: () => reads.save(),
-    restore: (savedReads) => reads.restore(savedReads),
+    restore: (savedReads) => (savedReads === undefined ? reads.reset() : reads.restore(savedReads)),
   };
 }
 
