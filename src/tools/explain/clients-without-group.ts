@@ -103,8 +103,10 @@ function explainRejection({ kind, clientId, host, reason, fix }: Rejection): Fin
     const parts = msg`${client} failed to authenticate${formatDetail(reason)}: ${remedy}.`;
     return { cause: 'failed-login', isProblem: true, parts };
   }
-  const remedy = fix ?? 'check its SASL and TLS settings';
-  const parts = msg`${client} was disconnected${formatDetail(reason)}: ${remedy}.`;
+  // After the handshake, the reason can be anything, such as a fault that a test has injected.
+  const remedy = fix ?? (kind === 'handshake' ? 'check its SASL and TLS settings' : undefined);
+  const advice = remedy === undefined ? '' : `: ${remedy}`;
+  const parts = msg`${client} was disconnected${formatDetail(reason)}${advice}.`;
   return { cause: 'failed-connection', isProblem: true, parts };
 }
 

@@ -3,11 +3,13 @@ import { connect } from 'node:net';
 import { type Explanation, startCluster } from '../../../src';
 import { Fetch } from '../../../src/protocol/apis/fetch';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
+import { Produce } from '../../../src/protocol/apis/produce';
 import { Errors } from '../../../src/protocol/errors';
 import { alterConfigs } from '../../../src/tools/admin/configs';
 import type { Facts } from '../../../src/tools/explain/facts';
 import { checkReplication } from '../../../src/tools/explain/producers';
 import { eventually } from '../../support/eventually';
+import { channelTo } from '../../testing/helpers/support';
 import { GroupClient } from '../console/groups-support';
 import { RawClient, startFixture } from './raw-fixture';
 
@@ -100,6 +102,21 @@ test('a tool that has looked up a topic and left does not prove an unreachable a
   await eventually(() => expectCause(fixture, 'no-group', true, /unless it is a tool/));
   expect(await fixture.broker.explain()).toEqual([]);
 });
+
+test.each([{ loseResponse: true }, { error: 'REQUEST_TIMED_OUT' }] as const)(
+  'a client that the fault %j has disconnected gets no advice about its settings',
+  async (effect) => {
+    await using fixture = await startFixture();
+    await fixture.broker.inject({ api: 'Produce', ...effect });
+    const channel = await channelTo(fixture.broker);
+    // With acks=0, an error closes the connection too.
+    await expect(
+      channel.request(Produce, 7, { acks: 0, timeoutMs: 1, topicData: [] }),
+    ).rejects.toThrow();
+    const sentences = (await fixture.broker.explain()).map(({ sentence }) => sentence);
+    expect(sentences).toEqual([expect.stringMatching(/a test injected the fault [^:]+\)\.$/)]);
+  },
+);
 
 test('a client that speaks another protocol is never the cause for a group', async () => {
   await using fixture = await startFixture();
