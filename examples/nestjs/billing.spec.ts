@@ -9,8 +9,9 @@ beforeAll(async () => {
   const module = await Test.createTestingModule({ imports: [BillingModule] }).compile();
   app = module.createNestMicroservice(kafka);
   await app.listen();
-  await broker.waitForGroup('billing-server'); // NestJS appends `-server` to the group id.
 });
+// KafkaJS restarts its consumer after a handler has thrown, so each test waits for it.
+beforeEach(() => broker.waitForGroup('billing-server')); // NestJS appends `-server` to the id.
 afterAll(() => app.close());
 
 test('an order gets an invoice', async () => {
