@@ -25,6 +25,7 @@ export type PendingWork = PendingRecords | PendingJoin | PendingTransaction | Pe
 export interface PendingRecords extends LogRange {
   readonly kind: 'uncommitted' | 'skipped';
   readonly id: string;
+  readonly logEnd: Offset;
   readonly group: WatchedGroup;
 }
 

@@ -22,6 +22,8 @@ interface WaitState {
   /** What was pending at the start of this round, and still is. Empty after `MAX_ROUNDS`. */
   readonly work: readonly PendingWork[];
   readonly completedRounds: number;
+  /** Whether a partition with pending records has grown during the wait. */
+  readonly hasNewRecords: boolean;
   /** The topics to which the helper `produce()` has written in this test. */
   readonly producedTopics: ReadonlySet<string>;
   /** The topics to which clients have written in this test. */
@@ -34,6 +36,7 @@ export class Progress {
     groups: [],
     work: [],
     completedRounds: 0,
+    hasNewRecords: false,
     producedTopics: new Set(),
     writtenTopics: new Set(),
   };
@@ -72,7 +75,9 @@ export class Progress {
         if (item.kind === 'uncommitted') this.onSlowCommit(item);
       }
     }
-    this.#state = { groups: poll.groups, work, completedRounds, producedTopics, writtenTopics };
+    const { groups } = poll;
+    const hasNewRecords = this.#state.hasNewRecords || hasGrown(this.#state.work, poll.work);
+    this.#state = { groups, work, completedRounds, hasNewRecords, producedTopics, writtenTopics };
   }
 
   /** Allows `MAX_ROUNDS` rounds again. The current round continues. */
@@ -107,4 +112,16 @@ function findRemainingWork(
     if (item.from < earlierItem.to) remainingWork.push({ ...item, to: earlierItem.to });
   }
   return remainingWork;
+}
+
+/** Whether a partition with pending records in both lists has grown between the two polls. */
+function hasGrown(
+  earlierWork: readonly PendingWork[],
+  currentWork: readonly PendingWork[],
+): boolean {
+  const earlierRecords = earlierWork.filter((item) => 'from' in item);
+  const earlierEnds = new Map(earlierRecords.map(({ id, logEnd }) => [id, logEnd]));
+  return currentWork
+    .filter((item) => 'from' in item)
+    .some(({ id, logEnd }) => logEnd > (earlierEnds.get(id) ?? logEnd));
 }

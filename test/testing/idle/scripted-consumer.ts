@@ -22,10 +22,10 @@ export async function scriptedConsumer(channel: Channel, clock: Clock, groupId: 
     const { errorCode } = await channel.request(OffsetFetch, 3, { groupId, topics: [] });
     if (errorCode !== 0) throw new NotReadyError(`the coordinator sends error ${errorCode}`);
   });
-  const sendJoin = (version: number, topics: string[], assignor: string) =>
+  const sendJoin = (version: number, topics: string[], assignor: string, memberId = '') =>
     channel.request(JoinGroup, version, {
       groupId,
-      memberId: '',
+      memberId,
       sessionTimeoutMs: 600_000,
       rebalanceTimeoutMs: 600_000,
       protocolType: 'consumer',
@@ -38,8 +38,8 @@ export async function scriptedConsumer(channel: Channel, clock: Clock, groupId: 
     requestMemberId: () => sendJoin(4, [], 'range'),
     lookUpOffset: (name: string) =>
       channel.request(OffsetFetch, 3, { groupId, topics: [{ name, partitionIndexes: [0] }] }),
-    async join(topics: string[], assignor = 'range') {
-      const { memberId, generationId } = await sendJoin(3, topics, assignor);
+    async join(topics: string[], assignor = 'range', requestedId = '') {
+      const { memberId, generationId } = await sendJoin(3, topics, assignor, requestedId);
       member = { memberId, generationId };
       const assignedPartitions = topics.map((topic) => ({ topic, partitions: [0, 1] }));
       const assignments = [{ memberId, assignment: encodeAssignment({ assignedPartitions }) }];
