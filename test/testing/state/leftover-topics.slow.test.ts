@@ -1,9 +1,11 @@
 /** What a test learns if it creates a topic that a client has kept or has created again. */
+import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { CreateTopics, Fetch, Metadata } from '../../../src/protocol/apis';
 import { PLUMBING } from '../../../src/testing/plumbing';
 import { channelTo, fetchOf } from '../helpers/support';
 import {
   adminOf,
+  atEnd,
   consumerOf,
   LONG_TIMEOUT,
   messages,
@@ -151,4 +153,31 @@ describe('no client is named', () => {
     await broker.createTopics(topics);
     await expectNoReason(broker);
   });
+});
+
+test('without auto-creation, only a new KafkaJS producer works after its topic is deleted', async () => {
+  const target = await oneBroker({
+    ...NO_TOPICS,
+    settings: { 'auto.create.topics.enable': false },
+  });
+  const kafka = new Kafka({
+    brokers: target.brokers,
+    logLevel: logLevel.NOTHING,
+    retry: { retries: 0 },
+  });
+  const connectProducer = async () => {
+    const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
+    atEnd(() => producer.disconnect());
+    await producer.connect();
+    return (topic: string) => producer.send({ topic, messages: [{ value: 'a' }] });
+  };
+  const sendShared = await connectProducer();
+  await target.createTopics(['first']);
+  await sendShared('first');
+
+  await target.reset(DELETE);
+  await target.createTopics(['second']);
+  await expect(sendShared('second')).rejects.toThrow('does not host this topic-partition');
+  const sendNew = await connectProducer();
+  await expect(sendNew('second')).resolves.toMatchObject([{ errorCode: 0 }]);
 });
