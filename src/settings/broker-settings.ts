@@ -1195,8 +1195,8 @@ const ROWS = [
     'characters.'),
   list('ottla.idle.ignore.topics', '', 'low', 'The topics for which the test helpers do not wait.'),
   int('ottla.reset.quiet.period.ms', '1000', 'low',
-    'The test helper `reset()` stops waiting for a service after this time without a commit or a ' +
-    'write.', { valid: atLeast(0) }),
+    'The test helpers `reset()` and `snapshot()` stop waiting for a service after this time ' +
+    'without a commit or a write.', { valid: atLeast(0) }),
   int('ottla.request.journal.size', '0', 'low',
     'How many requests the test helper `requests()` keeps. It is 10000 in test brokers. In ' +
     '`ottla start` it needs `--control`.', { valid: atLeast(0) }),

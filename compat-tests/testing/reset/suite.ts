@@ -11,6 +11,7 @@ import { type RunningBroker, type RunningCluster, startBroker, startCluster } fr
 import type { OwnBrokersSuite } from '../../support/suite';
 import { Host, type Library, missingLibrary } from '../services/host';
 import { leaderSuites } from './leaders';
+import { seedSuite } from './seeds';
 
 /**
  * How the service gets its partitions: from a group with one of the protocols, or by `assign()`.
@@ -156,4 +157,4 @@ function suiteOf(
 export const suites = CLIENTS.flatMap((client) => [
   suiteOf('reset', client, startBroker),
   suiteOf('reset-cluster', client, startCluster),
-]).concat(leaderSuites);
+]).concat(leaderSuites, seedSuite);

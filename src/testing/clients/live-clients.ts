@@ -10,6 +10,7 @@ import { whenReady } from '../../base/when-ready';
 import type { Clock, LogId } from '../../platform/platform';
 import type { ResponseDraft } from '../../protocol/api';
 import type { DeleteGroups } from '../../protocol/apis/delete-groups';
+import type { Fetch } from '../../protocol/apis/fetch';
 import { Errors } from '../../protocol/errors';
 import { type MemberIds, toMemberKey } from '../../tools/observer/consumer-connection';
 import type { RequestNames } from '../../tools/observer/request-names';
@@ -19,8 +20,10 @@ import type { ClientRequest, Stage, Traffic } from '../traffic/traffic';
 
 /** The member epoch of a heartbeat with which a member joins its group (KIP-848). */
 const JOIN_EPOCH = 0;
+const UNKNOWN_OFFSET = -1;
 
 type DeleteGroupsResponse = ResponseDraft<typeof DeleteGroups>;
+type FetchResponse = ResponseDraft<typeof Fetch>;
 
 /** The fields that the membership requests of all group protocols share. */
 export interface MembershipRequest extends MemberIds {
@@ -45,6 +48,8 @@ export class LiveClients implements Stage {
    * are kept here because such a member may rejoin with a new id. Each reset sets this field.
    */
   reconnectingTopicsAtReset: ReadonlyMap<string, ReadonlySet<string>> = new Map();
+  /** Whether a test has taken a snapshot, so that the start offset of a log can decrease. */
+  hasSnapshot = false;
   /** Runs before each request to join a group. `state/coordinated-groups.ts` sets it. */
   onJoin: ((groupId: string) => void) | undefined;
   /** By `toMemberKey`, the node that has answered a member's last successful request. */
@@ -103,7 +108,7 @@ export class LiveClients implements Stage {
       case 'Fetch':
         // A consumer with a backlog then skips the removed records without OFFSET_OUT_OF_RANGE.
         call.request.session.removedUpTo = this.#getStartOffsetAtReset;
-        return next();
+        return whenReady(next() as FetchResponse, (response) => this.#hideStartOffsets(response));
       case 'ShareFetch':
         return this.#trackShareFetch(next());
       case 'Produce':
@@ -139,6 +144,21 @@ export class LiveClients implements Stage {
     if (this.#startOffsetsAtReset.size === 0) return 0;
     return this.#startOffsetsAtReset.get(toPartitionKey(log)) ?? 0;
   };
+
+  /**
+   * librdkafka caches the start offset of a Fetch response, and begins there if its group has no
+   * commit. It would then skip the records that `restore()` has put back below that offset.
+   */
+  #hideStartOffsets(response: FetchResponse): FetchResponse {
+    if (!this.hasSnapshot) return response;
+    const responses = response.responses.map((topic) => ({
+      ...topic,
+      partitions: topic.partitions.map((partition) =>
+        partition.logStartOffset ? { ...partition, logStartOffset: UNKNOWN_OFFSET } : partition,
+      ),
+    }));
+    return { ...response, responses };
+  }
 
   #trackShareFetch(result: unknown): Promise<unknown> {
     const response = Promise.resolve(result);

@@ -1,6 +1,7 @@
 /**
  * Waits until the user's services are idle, as `pending-work.ts` defines it. `waitForIdle()`,
- * assertions and resets all wait here, and differ in what they do if a service stays busy.
+ * assertions, resets and snapshots all wait here, and differ in what they do if a service stays
+ * busy.
  */
 import { BoundedMap } from '../../base/bounded-map';
 import type { IdleHelper, Text } from '../../base/language';
@@ -44,7 +45,7 @@ interface IdleDependencies {
 
 /** The settings of the broker that apply to all waits. */
 export interface IdleDefaults extends ScopeDefaults {
-  /** A reset gives up after this time without a commit or a write. With 0, it does not wait. */
+  /** Resets and snapshots give up after this time without a commit or a write. 0 means no wait. */
   readonly quietPeriodMs: number;
 }
 
@@ -104,35 +105,49 @@ export class IdleWaits {
 
   /** Waits for idle, and then saves the failures of clients, which the reset would erase. */
   async beforeReset(quietPeriodMs = this.defaults.quietPeriodMs): Promise<void> {
-    await this.#waitWhileProgressing(quietPeriodMs);
+    const busyReason = await this.#waitWhileProgressing(quietPeriodMs, () => false);
+    if (busyReason !== undefined) this.#warnAboutBusyReset(busyReason);
     await this.helpers.diagnostics.saveFailures();
   }
 
+  /** Waits for idle as a reset does, unless the test itself blocks a service. */
+  async beforeSnapshot(): Promise<void> {
+    const isBlocked = () => this.helpers.isServiceBlocked();
+    const busyReason = await this.#waitWhileProgressing(this.defaults.quietPeriodMs, isBlocked);
+    if (busyReason !== undefined) this.#warnAboutBusySnapshot(busyReason);
+  }
+
   /**
-   * Waits for idle as long as the services make progress. A busy service only gets a warning,
-   * because an error would fail a test that is not at fault.
+   * Waits for idle as long as the services make progress, or until `shouldStop` is true. If it
+   * gives up, it returns what is still pending, because an error would fail a test that is not at
+   * fault.
    */
-  async #waitWhileProgressing(quietPeriodMs: number): Promise<void> {
+  async #waitWhileProgressing(
+    quietPeriodMs: number,
+    shouldStop: () => boolean,
+  ): Promise<string | undefined> {
     const scope = { ...resolveScope(this.defaults), isReset: true };
-    if (quietPeriodMs === 0 || isTurnedOff(scope)) return;
+    if (quietPeriodMs === 0 || isTurnedOff(scope)) return undefined;
 
     const { clock } = this.cluster.platform;
     const progress = this.#createProgress(scope);
     const stallTimer = new StallTimer(clock);
     const wait = { call: 'reset()', clock, timeout: this.helpers.waitTimeout };
-    await waitFor(wait, async (isLastAttempt) => {
+    return waitFor(wait, async (isLastAttempt) => {
+      if (shouldStop()) return undefined;
       // A poll can miss what happens while it runs, so only the time before it counts as quiet.
       const pollStartMs = clock.monotonicMs();
       try {
         await progress.update();
         // Without a group, no service can react to a pending write or transaction.
         if (progress.state.groups.length > 0) progress.throwIfBusy();
+        return undefined;
       } catch (error) {
         if (!(error instanceof NotReadyError)) throw error;
         stallTimer.observe(this.#fingerprintActivity(progress));
         const isStalled = pollStartMs - stallTimer.lastChangeMs >= quietPeriodMs;
         if (!isLastAttempt && !isStalled) throw error;
-        this.#warnAboutBusyReset(error.message);
+        return error.message;
       }
     });
   }
@@ -156,12 +171,14 @@ export class IdleWaits {
   }
 
   async #explainTimeout(helper: IdleHelper, { state, scope }: Progress): Promise<Text[]> {
-    const { work, completedRounds, groups } = state;
+    const { work, completedRounds, groups, hasNewRecords } = state;
     const facts: Text[] = [];
     if (work.length > 0) {
       // One round for each stage of a pipeline is normal.
       const hasExtraRounds = completedRounds > 0 && completedRounds >= groups.length;
-      if (hasExtraRounds) facts.push(onOwnLine('New records arrived during the wait.'));
+      if (hasExtraRounds && hasNewRecords) {
+        facts.push(onOwnLine('New records arrived during the wait.'));
+      }
       facts.push((language) => suggestRemedies(work, helper, language).map(onOwnLine).join(''));
     }
 
@@ -196,6 +213,16 @@ export class IdleWaits {
         `test, or raise the option ${language.formatName('resetQuietPeriod')}. ` +
         `Otherwise add its group to the option ${language.formatName('ignoreGroups')}. ` +
         "For a client that commits on a timer, see ottla's docs/guides/clients.md.",
+    );
+  }
+
+  #warnAboutBusySnapshot(reason: string): void {
+    this.#warnOnce(
+      'snapshot',
+      (language) =>
+        `ottla: a snapshot gave up waiting, so each restore may repeat output: ${reason}. ` +
+        `If this is your service, call ${language.formatName('waitForIdle')}() before the ` +
+        `snapshot. Otherwise add its group to the option ${language.formatName('ignoreGroups')}.`,
     );
   }
 

@@ -9,7 +9,7 @@ export interface Scope {
   readonly groups: readonly string[] | undefined;
   /**
    * A reset only waits for work that can still produce output. That leaves out skipped records, and
-   * groups that are not connected, even if they are named.
+   * groups that are not connected, even if they are named. A snapshot waits in the same way.
    */
   readonly isReset: boolean;
   ignoresGroup(groupId: string): boolean;

@@ -302,7 +302,8 @@ export const OPTIONS: readonly OptionDefinition[] = [
     type: 'duration',
     default: '1000',
     description:
-      'A reset stops waiting for the service after this time without a commit or a write.',
+      'A reset or a snapshot stops waiting for the service after this time without a commit or ' +
+      'a write.',
     entryPoints: EVERYWHERE,
     setting: 'ottla.reset.quiet.period.ms',
   },

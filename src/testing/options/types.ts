@@ -101,8 +101,8 @@ export interface BrokerOptions {
   /** Topics for which the helpers do not wait. `*` matches any characters. Default: none. */
   readonly ignoreTopics?: readonly string[];
   /**
-   * A reset stops waiting for the service after this time without a commit or a write. In
-   * milliseconds. Default: 1000.
+   * A reset or a snapshot stops waiting for the service after this time without a commit or a
+   * write. In milliseconds. Default: 1000.
    */
   readonly resetQuietPeriod?: number;
   /** Decides which requests a fault with a `probability` hits. Default: 0. */

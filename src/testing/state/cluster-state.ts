@@ -59,7 +59,7 @@ export class ClusterState implements StateHelpers {
 
   constructor(
     private readonly cluster: TestCluster,
-    private readonly idle: Pick<IdleWaits, 'beforeReset'>,
+    private readonly idle: Pick<IdleWaits, 'beforeReset' | 'beforeSnapshot'>,
   ) {
     this.#nodes = new RunningNodes(() => cluster.runningBrokers, cluster.platform.clock);
     this.#parts = createParts(this.#nodes, cluster);
@@ -88,10 +88,13 @@ export class ClusterState implements StateHelpers {
 
   async snapshot(): Promise<Snapshot> {
     const id = this.cluster.platform.random.bytes(SNAPSHOT_ID_BYTES).toString('hex');
-    const state = await this.#enqueue(() =>
-      this.#nodes.runWhenReady(this.#findBlocker, () => this.#save()),
-    );
+    const state = await this.#enqueue(async () => {
+      // If it saved an output without its commit, each restore would repeat that output.
+      await this.idle.beforeSnapshot();
+      return this.#nodes.runWhenReady(this.#findBlocker, () => this.#save());
+    });
     this.#snapshots.add(id, state);
+    this.cluster.clients.hasSnapshot = true;
     this.cluster.traffic.setupWrites.onSnapshotOrReset();
     return { id };
   }

@@ -25,6 +25,8 @@ export interface StateHelpers {
    * Open transactions are saved as aborted. The last 100 snapshots that were used are kept, as long
    * as they have at most 1 GiB together, and at most a quarter of the broker's memory limit.
    *
+   * It first waits for idle as a reset does, unless a hold, a fault or an outage blocks a service.
+   *
    * @example
    * await broker.produce('customers', [{ key: 'alice', value: { plan: 'free' } }]);
    * const snapshot = await broker.snapshot();

@@ -94,6 +94,18 @@ describe('rounds', () => {
     expect(await broker.assertNoEmail({ timeout: 20 })).not.toContain(NEW_RECORDS);
   });
 
+  test('a timeout reports no new records if a round has only waited for a member', async () => {
+    const broker = await start();
+    const billing = await broker.connectConsumer('billing');
+    const { memberId } = await billing.requestMemberId();
+    await broker.write('orders');
+    const outcome = toOutcome(broker.waitForIdle({ timeout: 60 }));
+    await broker.clock.sleep(10);
+    await billing.join(['orders'], 'range', memberId);
+    expect(await outcome).toContain(UNCOMMITTED);
+    expect(await outcome).not.toContain(NEW_RECORDS);
+  });
+
   test("a producer's next transaction belongs to the next round", async () => {
     const broker = await start();
     const progress = new Progress(broker.cluster, resolveScope(DEFAULTS), jest.fn());
@@ -550,6 +562,55 @@ describe('reset()', () => {
     await broker.stop();
     await expect(createWaits(broker).waits.beforeReset()).rejects.toThrow('has been stopped');
   });
+});
+
+describe('snapshot()', () => {
+  const GAVE_UP = expect.stringMatching(/a snapshot gave up waiting.*waitForIdle.*ignoreGroups/);
+
+  async function startBusyService() {
+    const broker = await start({ resetQuietPeriod: 50 });
+    const billing = await broker.join('billing', 'orders');
+    await broker.write('orders');
+    return { broker, billing };
+  }
+
+  test('saves the output of a service together with its commit', async () => {
+    const { broker, billing } = await startBusyService();
+    await broker.writeAsClient('invoices');
+    const snapshot = broker.snapshot();
+    await broker.clock.sleep(20);
+    await billing.commit('orders', 1);
+    await billing.leave();
+    await broker.restore(await snapshot);
+    const [group] = await broker.groups();
+    expect(group?.partitions[0]).toMatchObject({ topic: 'orders', committedOffset: 1 });
+    expect(broker.warnings).toEqual([]);
+  });
+
+  test('gives up with a single warning of its own, and keeps the faults', async () => {
+    const { broker } = await startBusyService();
+    await broker.inject({ api: 'Produce', latency: 1, optional: true });
+    await broker.snapshot();
+    await broker.snapshot();
+    expect(broker.warnings).toEqual([GAVE_UP]);
+    expect(broker.warnings[0]).toContain(UNCOMMITTED);
+    expect(broker.cluster.traffic.listFaults()).toMatchObject([{ isOver: false }]);
+  });
+
+  test.each([{ hold: true }, { error: 'NOT_COORDINATOR' }] as const)(
+    'stops waiting without a warning when the fault %j blocks the service',
+    async (effect) => {
+      const { broker, billing } = await startBusyService();
+      const fault = await broker.inject({ api: 'OffsetCommit', ...effect });
+      const snapshot = broker.snapshot();
+      await broker.clock.sleep(10);
+      const commit = billing.commit('orders', 1);
+      await snapshot;
+      expect(broker.warnings).toEqual([]);
+      await fault.remove();
+      await commit;
+    },
+  );
 });
 
 test('a stall counts from the creation of its timer until there is an observation', () => {

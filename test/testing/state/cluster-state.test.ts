@@ -110,7 +110,10 @@ function setUp(overrides: Partial<TestCluster> = {}) {
     },
     ...overrides,
   } as unknown as TestCluster;
-  const state = new ClusterState(cluster, { beforeReset: (quietMs) => work(`idle ${quietMs}`) });
+  const state = new ClusterState(cluster, {
+    beforeReset: (quietMs) => work(`idle ${quietMs}`),
+    beforeSnapshot: () => work('idle before snapshot'),
+  });
 
   /** Resolves when the operation has ended. */
   const run = <T>(operation: Promise<T>) => world.outcome(operation);
@@ -251,7 +254,7 @@ describe('a snapshot', () => {
   test('gives each part back what it has saved, and keeps no other topic', async () => {
     const { state, a, b, events, run } = setUp();
     const first = await run(state.snapshot());
-    expect(events).toEqual(['forget setup writes']);
+    expect(events).toEqual([...done('idle before snapshot'), 'forget setup writes']);
     [a.value, b.value] = ['second a', 'second b'];
     const second = await run(state.snapshot());
 

@@ -6,7 +6,7 @@ import { sum } from '../../../src/base/sum';
 import { randomUuid } from '../../../src/broker/format/random-uuid';
 import { tokenRecord } from '../../../src/metadata/records/conversion';
 import { metadataRecord } from '../../../src/metadata/records/metadata-record';
-import { CreateTopics, DeleteRecords, Produce } from '../../../src/protocol/apis';
+import { CreateTopics, DeleteRecords, Fetch, Produce } from '../../../src/protocol/apis';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { findBlocker, findRestoreBlocker } from '../../../src/testing/state/part';
 import { createParts } from '../../../src/testing/state/parts';
@@ -102,6 +102,26 @@ describe('the logs', () => {
     await write(broker, 'g');
     await broker.moveLeader('t', 0);
     expect(await contents(broker)).toEqual(['0:a', '1:b', '6:g']);
+  });
+
+  test('report no start offset in a Fetch that a restore could lower', async () => {
+    const broker = await startOneNode();
+    const channel = await broker.connect();
+    const fetchStartOffset = async () => {
+      const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1 }];
+      const request = { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 't', partitions }] };
+      const { responses } = await channel.request(Fetch, 11, request);
+      return responses[0]?.partitions[0]?.logStartOffset;
+    };
+    await write(broker, 'ab');
+    expect(await fetchStartOffset()).toBe(0);
+    await broker.reset();
+    expect(await fetchStartOffset()).toBe(2);
+
+    await write(broker, 'c');
+    await broker.snapshot();
+    await broker.reset();
+    expect(await fetchStartOffset()).toBe(-1);
   });
 
   test('wake a waiting Fetch when a restore brings records back', async () => {

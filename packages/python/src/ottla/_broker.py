@@ -544,7 +544,10 @@ class Broker:
         self._call("startTest")
 
     def snapshot(self) -> str:
-        """Saves topics, messages, offsets and settings, and returns an id for `restore()`."""
+        """Saves topics, messages, offsets and settings, and returns an id for `restore()`.
+
+        It first waits for idle, as `reset()` does.
+        """
         return str(self._call("snapshot")["id"])
 
     def restore(self, snapshot: str) -> None:

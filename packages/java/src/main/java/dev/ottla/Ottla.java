@@ -469,7 +469,7 @@ public final class Ottla implements AutoCloseable {
         control.call("resetForReuse", Json.object());
     }
 
-    /** Saves the messages, offsets and topics for {@link #restore}. */
+    /** Waits for idle as a reset does, and saves the messages, offsets and topics for {@link #restore}. */
     public Snapshot snapshot() {
         return one(Snapshot.class, "snapshot", Json.object());
     }
