@@ -135,6 +135,22 @@ async function checkNestjs(dir: string): Promise<void> {
   await rejects(runScript(dir, script), RegExp(`Tests: +${2 * WORKERS} failed`));
 }
 
+/** For a negative amount the handler throws, which crashes the consumer of KafkaJS. */
+async function checkNestjsAfterCrash(dir: string): Promise<void> {
+  const [service, tests] = [join(dir, 'billing.ts'), join(dir, 'billing.spec.ts')];
+  const throwing = "if (amount < 0) throw new Error('negative');\n$&";
+  writeFileSync(service, readFileSync(service, 'utf8').replace('if (amount === 0)', throwing));
+  const poisonTest = `test('a poison message crashes the consumer', async () => {
+    await broker.produce('orders', [{ value: { id: 'c', amount: -1 } }]);
+    while ((await broker.requests({ api: 'LeaveGroup' })).length === 0);
+  });\n$&`;
+  writeFileSync(tests, readFileSync(tests, 'utf8').replace("test('an order", poisonTest));
+  match(
+    await runScript(dir, { script: 'test', args: ['--testTimeout=60000'] }),
+    /Tests: +3 passed/,
+  );
+}
+
 const AVRO = join(EXAMPLES, 'avro');
 const avroPackages = Object.entries(manifestIn(AVRO).devDependencies).filter(
   ([name]) => manifestIn(ROOT).devDependencies[name] === undefined,
@@ -393,6 +409,12 @@ export const suites: readonly OwnBrokersSuite[] = [
     isLong: true,
     matrix: 'projects',
     run: () => inExamples(checkNestjs, NESTJS, nestPackages),
+  }),
+  needing(() => missingDownloads(nestPackages), {
+    name: "the tests of the recipe 'nestjs' also pass after a poison message",
+    isLong: true,
+    matrix: 'projects',
+    run: () => inExamples(checkNestjsAfterCrash, NESTJS, nestPackages),
   }),
   needing(() => missingDownloads(avroPackages), {
     name: "the recipe 'avro' works, and its tests fail if the service is broken",
