@@ -110,7 +110,7 @@ const VERDICTS = [
 ];
 
 const isolation: Case = {
-  name: 'isolation: tests and fixtures of pytest find the broker as if they ran alone',
+  name: 'isolation: tests and fixtures of pytest find nothing from earlier tests',
   run: () =>
     inProject('compat-tests/distribution/packages/isolation/pytest', async (project) => {
       // With -vv, the summary has the complete error messages.
@@ -118,7 +118,7 @@ const isolation: Case = {
       const lines = stdout.match(/^(PASSED|FAILED|ERROR) .*/gm) ?? [];
       const wrongLines = lines.filter((line) => !VERDICTS.some((verdict) => verdict.test(line)));
       equal(wrongLines.length, 0, `Wrong verdicts:\n${wrongLines.join('\n')}\n${stdout}`);
-      match(stdout, /2 failed, 15 passed, 1 skipped, 6 errors, 2 rerun/);
+      match(stdout, /2 failed, 20 passed, 2 skipped, 6 errors, 2 rerun/);
     }),
 };
 

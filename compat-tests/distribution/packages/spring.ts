@@ -103,7 +103,7 @@ const example: Case = {
       await useBuiltJar(dir);
       addIsolationTest(dir);
       const args = [...BATCH, '-Dtest=BillingTest,IsolationTest', 'test'];
-      match((await runOrThrow('mvn', args, { env })).stdout, passed('8'));
+      match((await runOrThrow('mvn', args, { env })).stdout, passed('9'));
     }),
 };
 

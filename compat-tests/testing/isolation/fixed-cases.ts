@@ -47,6 +47,11 @@ async function checkWatchMode(cwd: string): Promise<void> {
   }
 }
 
+async function checkSharedState(cwd: string, args: readonly string[]): Promise<void> {
+  const output = await run(process.execPath, args, { cwd, env: QUIET_ENV });
+  checkVerdicts(output, 9);
+}
+
 async function checkAroundHooks(cwd: string): Promise<void> {
   checkVerdicts(await run(nodeProgram(NEW_NODE), RUNNER_ARGS.Vitest, { cwd, env: QUIET_ENV }), 4);
 }
@@ -65,6 +70,10 @@ export const fixedCases: readonly OwnBrokersSuite[] = [
         name: "a rerun in Vitest's watch mode passes after produce() has moved to beforeEach",
         run: () => withCases(['refused.js'], checkWatchMode),
       },
+      ...(['Jest', 'Vitest'] as const).map((runner) => ({
+        name: `in ${runner}, a setup finds the messages of the previous setup, but of no test or teardown`,
+        run: () => withCases(['shared.js'], (cwd) => checkSharedState(cwd, RUNNER_ARGS[runner])),
+      })),
     ],
   },
   {

@@ -94,7 +94,9 @@ export class ProjectGenerator {
         : this.#createTest(snapshots),
     );
     // In node:test, only the next test tells ottla to which suite a setup belongs.
-    if (this.#isNodeTest && isRefused(setups)) children.unshift(this.#createUnitTest());
+    const hidesRefusal = this.#isNodeTest && isRefused(setups);
+    // An inner setup that follows at once would find the outage, but its steps need all nodes.
+    if (hidesRefusal || hasOutage(setups)) children.unshift(this.#createUnitTest());
 
     const beforeEach: Step[] = hasSnapshot ? [['restore', id]] : [];
     if (this.#isOneIn(3)) beforeEach.push(...this.#createChanges());
@@ -200,6 +202,10 @@ export class ProjectGenerator {
   #repeat<Item>(min: number, max: number, create: () => Item): Item[] {
     return Array.from({ length: min + this.#random(max - min + 1) }, create);
   }
+}
+
+function hasOutage(setups: Suite['setups']): boolean {
+  return setups.flat().some(([name]) => ['kill', 'pause', 'moveLeader'].includes(name));
 }
 
 /** Whether the setups leave messages of `produce()`, for which ottla fails the suite's tests. */

@@ -1,6 +1,7 @@
 /**
- * Predicts what each test and setup of a project finds, and each verdict. It looks only at the
- * suites around a test, and never at other tests or at teardowns. That is the invariant.
+ * Predicts what each test and setup of a project finds, and each verdict. A test starts clean, and a
+ * setup also finds what the setups directly before it have left. Nothing finds the changes of
+ * another test or of a teardown. That is the invariant.
  */
 
 import {
@@ -50,8 +51,8 @@ export function predict({ files }: Project): Prediction {
   const prediction: Prediction = { observations: new Map(), tests: new Map() };
   const snapshots = new Map<string, Observation>();
 
-  function runOnCleanBroker(file: TestFile, steps: readonly Step[]): void {
-    let state = CLEAN_STATE;
+  function runSteps(file: TestFile, steps: readonly Step[], start: Observation): Observation {
+    let state = start;
     for (const [name, argument] of steps) {
       if (name === 'observe') prediction.observations.set(argument, state);
       if (name === 'snapshot') snapshots.set(argument, { ...state, hasFault: false });
@@ -65,22 +66,39 @@ export function predict({ files }: Project): Prediction {
         state = { ...state, orders, invoices: file.hasService ? orders : [] };
       }
     }
+    return state;
   }
 
-  function visit(file: TestFile, node: Suite | Test, suites: readonly Suite[]): void {
-    if (node.type === 'suite') {
-      runOnCleanBroker(file, node.setups.flat());
-      for (const child of node.children) visit(file, child, [...suites, node]);
-      return;
+  function visitSuite(
+    file: TestFile,
+    suite: Suite,
+    outerSuites: readonly Suite[],
+    start: Observation,
+  ): void {
+    const suites = [...outerSuites, suite];
+    let state = runSteps(file, suite.setups.flat(), start);
+    for (const child of suite.children) {
+      if (child.type === 'suite') visitSuite(file, child, suites, state);
+      else visitTest(file, child, suites);
+      if (!isSkipped(child)) state = CLEAN_STATE;
     }
-    runOnCleanBroker(file, [...suites.flatMap(({ beforeEach }) => beforeEach), ...node.steps]);
-    const [verdict, attempts] = predictVerdict(node, suites, file.retries);
-    const observationCount = hasStep(node.steps, 'observe') ? attempts : 0;
-    prediction.tests.set(node.id, { verdict, observationCount });
   }
 
-  for (const file of files) visit(file, file.suite, []);
+  function visitTest(file: TestFile, test: Test, suites: readonly Suite[]): void {
+    runSteps(file, [...suites.flatMap(({ beforeEach }) => beforeEach), ...test.steps], CLEAN_STATE);
+    const [verdict, attempts] = predictVerdict(test, suites, file.retries);
+    const observationCount = hasStep(test.steps, 'observe') ? attempts : 0;
+    prediction.tests.set(test.id, { verdict, observationCount });
+  }
+
+  for (const file of files) visitSuite(file, file.suite, [], CLEAN_STATE);
   return prediction;
+}
+
+/** Jest and Vitest run no hook of a suite whose tests are all skipped. */
+function isSkipped(node: Suite | Test): boolean {
+  if (node.type === 'test') return node.skip === 'yes';
+  return node.isSkipped || node.children.every(isSkipped);
 }
 
 function predictVerdict(
@@ -92,7 +110,7 @@ function predictVerdict(
   const setups = suites.map((suite) => suite.setups).filter((hooks) => hooks.length > 0);
   // The check of an outer setup throws in a hook before the inner setup.
   if (setups.slice(0, -1).some(isRefused)) return ['blocked', 0];
-  if (test.skip === 'yes' || suites.some(({ isSkipped }) => isSkipped)) return ['skipped', 0];
+  if (test.skip === 'yes' || suites.some((suite) => suite.isSkipped)) return ['skipped', 0];
   if (setups.some(isRefused)) return ['refused', 0];
 
   if (test.skip === 'itself') return ['skipped', 1];

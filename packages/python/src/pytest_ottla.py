@@ -275,7 +275,7 @@ def _ottla_clean_first(request: pytest.FixtureRequest) -> None:
 def pytest_fixture_setup(
     fixturedef: Any, request: pytest.FixtureRequest
 ) -> Generator[None, Any, None]:
-    """Gives a fixture with a wider scope a clean broker, and tells the broker when it runs."""
+    """Prepares the broker for a fixture with a wider scope, and tells it when that runs."""
     running = request.config.stash.get(_RUNNING, None)
     is_wide = fixturedef.scope != "function" and fixturedef.argname != "kafka_session"
     uses_broker = is_wide and "kafka_session" in request.fixturenames
@@ -289,6 +289,13 @@ def pytest_fixture_setup(
     running.start_setup(str(id(fixturedef)))
     yield
     running.end_setup()
+
+
+def pytest_fixture_post_finalizer(request: pytest.FixtureRequest) -> None:
+    """Runs after each teardown, and so after each test, which has our automatic fixture."""
+    # Even code that does not request our fixtures can reach the broker through its variables.
+    if _RUNNING in request.config.stash:
+        request.config.stash[_RUNNING].needs_reset_before_setup = True
 
 
 @pytest.hookimpl(trylast=True)

@@ -95,22 +95,34 @@ export class TestPreparer {
   readonly #resetOptions: ResetOptions | undefined;
   /** The preparation for the first of the running tests, which the others wait for too. */
   #preparation: Promise<void> | undefined;
+  /** The suite whose setup has started last, unless a test or a teardown has run since then. */
+  #lastSetup: string | undefined;
 
   constructor(
     private readonly broker: RemoteBroker | Promise<RemoteBroker>,
     private readonly options: RunnerOptions,
   ) {
     this.#resetOptions = chooseReset(options);
+    // A data directory can hold what the tests of an earlier run have left.
+    this.#lastSetup = options.dataDir === undefined ? FILE_SUITE : undefined;
   }
 
   /**
    * Prepares the broker for the setup hooks of an inner suite as `beforeTest` does for a test, and
-   * rejects in the same case. The id `suite` must be unique in the file.
+   * rejects in the same case. There is no reset directly after the setup of an outer suite. The id
+   * `suite` must be unique in the file.
    */
   async beforeSuite(suite: string, outerSuites: readonly string[]): Promise<void> {
     if (this.#resetOptions === undefined || !this.#runningTests.isEmpty) return;
-    // Jest runs the suite's hooks even if the check fails.
-    await this.#checkSetup(outerSuites).finally(() => this.#prepare());
+    // Any other suite has ended, so its teardown has run, even if none of its tests has started.
+    const followsOuterSetup = outerSuites.some((outerSuite) => outerSuite === this.#lastSetup);
+    this.#lastSetup = suite;
+    try {
+      await this.#checkSetup(outerSuites);
+    } finally {
+      // Jest runs the suite's hooks even if the check fails.
+      if (!followsOuterSetup) await this.#prepare();
+    }
     await this.startSetup(suite);
   }
 
@@ -127,6 +139,7 @@ export class TestPreparer {
    * setup of one of the test's `suites` has produced messages, which the reset removes.
    */
   async beforeTest(test: RunnerTest, suites: readonly string[]): Promise<void> {
+    this.endSetups();
     const setupCheck = this.#checkSetup(suites);
     if (this.#runningTests.add(test)) this.#preparation = setupCheck.then(() => this.#prepare());
     await Promise.all([setupCheck, this.#preparation]);
@@ -134,7 +147,13 @@ export class TestPreparer {
 
   /** Keeps later tests from resetting the broker while this one runs. */
   addRunningTest(test: RunnerTest): void {
+    this.endSetups();
     this.#runningTests.add(test);
+  }
+
+  /** Notes that a test or a teardown runs, so that the next setup gets a reset. */
+  endSetups(): void {
+    this.#lastSetup = undefined;
   }
 
   /** Ends a test before its `hasEnded` says so. */

@@ -51,7 +51,7 @@ export class SetupWrites {
       `The reset before each test removes the messages that produce() wrote to ${topic} in a ` +
         `setup that runs only once. Produce them in ${hook}. Or take a snapshot() at the end of ` +
         `that setup, and restore() it in ${hook}. If the tests do not need the messages, call ` +
-        'reset() at the end of the setup.',
+        'reset() at the end of the setup. Later setups then find no messages either.',
     );
   }
 }

@@ -15,8 +15,9 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 
 /**
- * Each test and each setup must find the broker as it would if it ran alone. The static classes run in a JUnit of their
- * own, because some of their tests must fail. Only classes with a Spring context need the annotation Autowired.
+ * Each test must find the broker as it would if it ran alone, and a setup only what the setups directly before it have
+ * left. The static classes run in a JUnit of their own, because some of their tests must fail. Only classes with a
+ * Spring context need the annotation Autowired.
  */
 class IsolationTest {
     private static final String APPEND_TIME = "log.message.timestamp.type=LogAppendTime";
@@ -139,7 +140,17 @@ class IsolationTest {
             void isSkipped() {}
 
             @Nested
-            class AfterTheOuterSetup extends Restores {}
+            class AfterTheOuterSetup {
+                @BeforeAll
+                static void prepare(@Autowired Ottla kafka) {
+                    assertFinds(kafka, "outer");
+                }
+
+                @RepeatedTest(2)
+                void startsClean(@Autowired Ottla kafka) {
+                    assertFinds(kafka);
+                }
+            }
         }
 
         @Nested
@@ -207,6 +218,67 @@ class IsolationTest {
     void classesThatShareASpringContextAreIsolated() {
         assertVerdicts(List.of(ContextSuites.class, ContextProduces.class, ContextRestores.class), 6,
                 "isRefused.*" + REFUSED, "isRefused.*" + REFUSED);
+    }
+
+    /** Writes with its own client, because produce() would be refused. */
+    private static void send(Ottla kafka, String value) {
+        var serializer = new StringSerializer();
+        try (var producer = new KafkaProducer<>(kafka.clientProperties(), serializer, serializer)) {
+            assertDoesNotThrow(() -> producer.send(new ProducerRecord<>("orders", value)).get());
+        }
+    }
+
+    abstract static class Seeds {
+        @BeforeAll
+        static void prepare(@Autowired Ottla kafka) {
+            send(kafka, "seed");
+        }
+    }
+
+    abstract static class FindsTheSeed {
+        @BeforeAll
+        static void prepare(@Autowired Ottla kafka) {
+            assertFinds(kafka, "seed");
+        }
+
+        @AfterAll
+        static void finish(@Autowired Ottla kafka) {
+            changeState(kafka);
+        }
+
+        @Test
+        @Disabled
+        void isSkipped() {}
+    }
+
+    @TestClassOrder(ClassOrderer.ClassName.class)
+    abstract static class SeededSuites extends Seeds {
+        @Nested
+        class A_AfterTheOuterSetup extends FindsTheSeed {}
+
+        @Nested
+        class B_AfterATeardownWithoutATest extends Restores {}
+    }
+
+    static class JUnitSeeds extends SeededSuites implements WithJUnit {}
+
+    static class PlainSeeds extends SeededSuites implements WithSpring {}
+
+    /** Spring gives no context to a nested class that is inherited. */
+    @TestClassOrder(ClassOrderer.ClassName.class)
+    static class ContextSeeds extends Seeds implements WithContext {
+        @Nested
+        class A_AfterTheOuterSetup extends FindsTheSeed {}
+
+        @Nested
+        class B_AfterATeardownWithoutATest extends Restores {}
+    }
+
+    @Test
+    void aNestedSetupFindsTheMessagesOfTheOuterSetupButOfNoTeardown() {
+        // The first class leaves a used broker for the second.
+        assertVerdicts(List.of(JUnitProduces.class, JUnitSeeds.class, PlainSeeds.class, ContextSeeds.class), 6,
+                "isRefused.*" + REFUSED);
     }
 
     @OttlaTest(nodes = 3, topics = {"orders", "probe:3"}, settings = APPEND_TIME)

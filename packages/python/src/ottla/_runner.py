@@ -50,6 +50,8 @@ class RunnerBroker:
         self.is_shared = bool(options.get("shared"))
         self.is_in_setup = False
         self.is_in_test = False
+        # A data directory can hold what the tests of an earlier run have left.
+        self.needs_reset_before_setup = options.get("data_dir") is not None
         reset = options.get("reset_before_each")
         if reset is None:
             reset = not self.is_shared and options.get("data_dir") is None
@@ -68,11 +70,12 @@ class RunnerBroker:
         self.broker = Broker._from_process(self._process)
 
     def reset_before_setup(self, outer_suites: Iterable[str]) -> None:
-        """Prepares a setup like a test, unless a running test has requested it."""
-        if self._resets and not self.is_in_test:
+        """Removes what tests and teardowns have left, unless a running test requests the setup."""
+        if self._resets and self.needs_reset_before_setup and not self.is_in_test:
             # pytest cannot handle an error here. The test repeats this call, and reports it.
             with suppress(FailedError):
                 self.start_test(outer_suites, "each test")
+                self.needs_reset_before_setup = False
 
     def start_setup(self, suite: str) -> None:
         """Marks the start of a setup that runs once for several tests."""

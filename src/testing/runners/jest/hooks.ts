@@ -38,6 +38,8 @@ beforeEach(() => {
   return startTest(test, readState().currentlyRunningTest?.parent);
 }, RESET_TIMEOUT_MS);
 afterEach(async () => {
+  // After a failed setup, Jest skips `beforeEach`, but still runs the user's `afterEach`.
+  preparer.endSetups();
   const test = sequentialTest;
   sequentialTest = undefined;
   if (test !== undefined) await checks.afterEach(test);
@@ -64,6 +66,9 @@ function addHooks(node: JestSuite | JestTest): void {
   const userHook = node.hooks.find(({ type }) => type === 'beforeAll');
   const fn = () => preparer.beforeSuite(toSuiteId(node), listSuiteIds(node.parent));
   if (userHook !== undefined) node.hooks.unshift({ ...userHook, fn, timeout: RESET_TIMEOUT_MS });
+  // Jest also runs the teardown of a suite that has only `test.todo`.
+  const teardown = node.hooks.find(({ type }) => type === 'afterAll');
+  if (teardown !== undefined) node.hooks.unshift({ ...teardown, fn: () => preparer.endSetups() });
   for (const child of node.children) addHooks(child);
 }
 

@@ -10,8 +10,8 @@ def outer(kafka_session):
 
 
 @pytest.fixture(scope="class")
-def inner(outer, kafka_session):
-    assert_finds(kafka_session)
+def inner(outer, kafka_session, request):
+    assert_finds(kafka_session, *getattr(request.cls, "values_before_setup", ()))
     kafka_session.restore(outer)
     yield seed(kafka_session, "inner")
     change_state(kafka_session)
@@ -25,7 +25,7 @@ class UsesInner:
 
 
 class TestAfterTheOuterSetup(UsesInner):
-    pass
+    values_before_setup = ("outer",)
 
 
 class TestAfterATeardown(UsesInner):

@@ -29,6 +29,8 @@ public final class Ottla implements AutoCloseable {
     private final Control control;
     /** Null stands for the broker's default. */
     private final Duration timeout;
+    /** The suite whose setup has started last, or null if a test may have used the broker since then. */
+    volatile String lastSetup;
 
     Ottla(Control control, Duration timeout) {
         this.control = control;
@@ -467,6 +469,7 @@ public final class Ottla implements AutoCloseable {
     /** Unlike {@link Delete#SUBJECTS}, this does not fail with an external registry, which it leaves unchanged. */
     void resetForReuse() {
         control.call("resetForReuse", Json.object());
+        lastSetup = RunnerSupport.OUTERMOST_SUITE;
     }
 
     /** Waits for idle as a reset does, and saves the messages, offsets and topics for {@link #restore}. */
@@ -540,6 +543,7 @@ public final class Ottla implements AutoCloseable {
     }
 
     void startTest() {
+        lastSetup = null;
         control.call("startTest", Json.object());
     }
 
@@ -548,6 +552,7 @@ public final class Ottla implements AutoCloseable {
     }
 
     void startSetup(String suite) {
+        lastSetup = suite;
         control.call("startSetup", Json.object("suite", suite));
     }
 

@@ -62,7 +62,7 @@ final class OttlaExtension
         if (outerLease != null && outerLease.lock.tryAcquire()) {
             try {
                 Class<?> testClass = context.getRequiredTestClass();
-                if (resetsBeforeEach(context)) RunnerSupport.resetAndStartSetup(outerLease.broker, testClass);
+                if (resetsBeforeEach(context)) RunnerSupport.prepareSetup(outerLease.broker, testClass);
                 else RunnerSupport.startSetup(outerLease.broker, testClass);
             } finally {
                 outerLease.lock.release();

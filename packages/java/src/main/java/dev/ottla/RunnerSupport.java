@@ -16,7 +16,7 @@ import java.util.function.UnaryOperator;
  * {@link OttlaBuilder#startFor} instead. Its maps have the form of the variable OTTLA_OPTIONS.
  */
 public final class RunnerSupport {
-    private static final String OUTERMOST_SUITE = "";
+    static final String OUTERMOST_SUITE = "";
 
     private RunnerSupport() {}
 
@@ -33,7 +33,10 @@ public final class RunnerSupport {
 
     /** The command merges the options with those of {@code ottla exec}. */
     public static Ottla start(String runner, Map<String, Object> options) {
-        return BrokerProcess.start(List.of("--runner=" + runner), options);
+        Ottla broker = BrokerProcess.start(List.of("--runner=" + runner), options);
+        // A data directory can hold what the tests of an earlier run have left.
+        if (!options.containsKey("dataDir")) broker.lastSetup = OUTERMOST_SUITE;
+        return broker;
     }
 
     /** Tells the broker that the {@code @BeforeAll} methods of a class run next. */
@@ -41,11 +44,13 @@ public final class RunnerSupport {
         broker.startSetup(listSuites(testClass).get(0));
     }
 
-    /** Like {@link #startSetup}, but first checks the setups of the outer classes and resets, as before a test. */
-    public static void resetAndStartSetup(Ottla broker, Class<?> testClass) {
+    /** Like {@link #startSetup}, but first checks the outer setups, and resets unless one of them has just run. */
+    public static void prepareSetup(Ottla broker, Class<?> testClass) {
         var suites = listSuites(testClass);
-        broker.checkSetup(suites.subList(1, suites.size()));
-        TestLifecycle.beforeTest(broker, true);
+        var outerSuites = suites.subList(1, suites.size());
+        broker.checkSetup(outerSuites);
+        // Any other class has ended, so its teardown has run, even if none of its tests has started.
+        if (!outerSuites.contains(broker.lastSetup)) TestLifecycle.beforeTest(broker, true);
         startSetup(broker, testClass);
     }
 

@@ -100,7 +100,7 @@ final class TestBroker {
 
     synchronized void beforeClass(Class<?> testClass) {
         if (RUNNING.contains(this) && options.resetBeforeEach() && testThreads.isEmpty()) {
-            RunnerSupport.resetAndStartSetup(ottla, testClass);
+            RunnerSupport.prepareSetup(ottla, testClass);
         }
     }
 

@@ -1,0 +1,81 @@
+"""These fixtures write with their own client, because produce() would be refused."""
+
+import pytest
+from confluent_kafka import Consumer, Producer, TopicPartition
+
+
+def send(kafka, topic, value):
+    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers})
+    producer.produce(topic, value, partition=0)
+    assert producer.flush(60) == 0
+
+
+def load(kafka, topic):
+    """Looks up the start of the topic, as a service does, and returns its values."""
+    consumer = Consumer({"bootstrap.servers": kafka.bootstrap_servers, "group.id": "loader"})
+    consumer.get_watermark_offsets(TopicPartition(topic, 0), timeout=60)
+    consumer.close()
+    return [message.text for message in kafka.messages(topic)]
+
+
+@pytest.fixture(scope="module")
+def seed(kafka_session):
+    send(kafka_session, "orders", "seed")
+
+
+@pytest.fixture(scope="module")
+def unrelated():
+    pass
+
+
+@pytest.fixture(scope="class")
+def service(seed, unrelated, kafka_session):
+    return load(kafka_session, "orders")
+
+
+class TestAfterTheSeed:
+    def test_fixture_finds_the_seed_passes(self, service, kafka):
+        assert service == ["seed"]
+        assert kafka.messages("orders") == []
+
+
+class TestAfterATest:
+    def test_fixture_finds_no_seed_passes(self, service, kafka):
+        assert service == []
+
+
+@pytest.fixture(scope="module", params=["first_passes", "second_passes"])
+def variant(kafka_session):
+    """pytest runs the first teardown among the setups of the second test."""
+    yield load(kafka_session, "probe")
+    send(kafka_session, "probe", "teardown")
+
+
+@pytest.fixture(scope="class")
+def with_teardown(kafka_session):
+    yield
+    send(kafka_session, "probe", "teardown")
+
+
+@pytest.fixture(scope="class")
+def missing_database(with_teardown):
+    pytest.skip()
+
+
+def test_fixture_finds_nothing_of_its_own_teardown(variant, kafka):
+    assert variant == []
+
+
+class TestThatNeverStarts:
+    def test_is_skipped(self, missing_database, kafka):
+        pass
+
+
+class TestAfterATeardownWithoutATest:
+    @pytest.fixture(scope="class")
+    @classmethod
+    def values(cls, kafka_session):
+        return load(kafka_session, "probe")
+
+    def test_fixture_finds_nothing_passes(self, values, kafka):
+        assert values == []
