@@ -1,5 +1,5 @@
 /** The wheel: the example for pytest, and the tests of packages/python. */
-import { equal, match } from 'node:assert';
+import { deepEqual, equal, match } from 'node:assert';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { cacheDir, installOnce } from '../../support/cache';
@@ -114,11 +114,13 @@ const isolation: Case = {
   run: () =>
     inProject('compat-tests/distribution/packages/isolation/pytest', async (project) => {
       // With -vv, the summary has the complete error messages.
-      const { stdout } = await project.run(await python(), ['-m', 'pytest', '-vv', '-rpfE']);
+      const pytest = ['-m', 'pytest', '-vv', '-rpfE'];
+      const { stdout, stderr } = await project.run(await python(), pytest);
       const lines = stdout.match(/^(PASSED|FAILED|ERROR) .*/gm) ?? [];
       const wrongLines = lines.filter((line) => !VERDICTS.some((verdict) => verdict.test(line)));
       equal(wrongLines.length, 0, `Wrong verdicts:\n${wrongLines.join('\n')}\n${stdout}`);
       match(stdout, /2 failed, 20 passed, 2 skipped, 6 errors, 2 rerun/);
+      deepEqual(stderr.match(/ottla: A setup reads \w+/g), ['ottla: A setup reads orders']);
     }),
 };
 

@@ -103,7 +103,10 @@ const example: Case = {
       await useBuiltJar(dir);
       addIsolationTest(dir);
       const args = [...BATCH, '-Dtest=BillingTest,IsolationTest', 'test'];
-      match((await runOrThrow('mvn', args, { env })).stdout, passed('9'));
+      const { stdout, stderr } = await runOrThrow('mvn', args, { env });
+      match(stdout, passed('9'));
+      // JUnit and both forms of Spring each have one nested class that misses a seed.
+      equal((stdout + stderr).match(/^ottla: A setup reads orders/gm)?.length, 3);
     }),
 };
 

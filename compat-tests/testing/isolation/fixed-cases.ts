@@ -1,5 +1,5 @@
 /** Cases that need several files, several runs or a newer Vitest. The suite `embed` has others. */
-import { equal, match } from 'node:assert';
+import { deepEqual, equal, match } from 'node:assert';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run, Server } from '../../support/process';
@@ -50,6 +50,7 @@ async function checkWatchMode(cwd: string): Promise<void> {
 async function checkSharedState(cwd: string, args: readonly string[]): Promise<void> {
   const output = await run(process.execPath, args, { cwd, env: QUIET_ENV });
   checkVerdicts(output, 9);
+  deepEqual(output.stderr.match(/ottla: A setup reads \w+/g), ['ottla: A setup reads orders']);
 }
 
 async function checkAroundHooks(cwd: string): Promise<void> {

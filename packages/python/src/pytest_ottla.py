@@ -284,8 +284,8 @@ def pytest_fixture_setup(
         yield
         return
     # A test with only `kafka_session` needs the messages of all its fixtures.
-    if "_ottla_clean" in request.fixturenames:
-        running.reset_before_setup(_find_setup_ids(request, fixturedef.argnames))
+    may_reset = "_ottla_clean" in request.fixturenames
+    running.prepare_setup(_find_setup_ids(request, fixturedef.argnames), may_reset)
     running.start_setup(str(id(fixturedef)))
     yield
     running.end_setup()

@@ -8,6 +8,7 @@ import type { NodeId, Offset } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
+import type { ListOffsets } from '../../protocol/apis/list-offsets';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import { ApiError, errorName } from '../../protocol/errors';
 import type { AppendOutcome, Partition } from '../../replication/partition/partition';
@@ -275,6 +276,7 @@ export class Traffic implements RequestInterceptor {
     this.#endOffsetsBeforeTest = new Map();
     this.journal.clear();
     this.#idleRequests.reset();
+    this.setupWrites.onResetOrRestore();
   }
 
   /** Forgets the writes and connections of a node, because a killed node reports no closes. */
@@ -338,7 +340,12 @@ export class Traffic implements RequestInterceptor {
     this.consumers.onRequest(connection);
     this.journal.add(entry);
     if (entry.api === 'Produce') {
-      for (const topic of entry.topics) this.#writtenTopics.add(topic);
+      for (const topic of entry.topics) {
+        this.#writtenTopics.add(topic);
+        this.setupWrites.onWritten(topic);
+      }
+    } else if (entry.api === 'ListOffsets') {
+      this.setupWrites.onListOffsets(request.body as RequestOf<typeof ListOffsets>);
     }
   }
 

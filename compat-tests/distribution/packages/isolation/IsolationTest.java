@@ -5,8 +5,10 @@ import dev.ottla.Results.Snapshot;
 import dev.ottla.spring.EmbeddedOttla;
 import java.time.Duration;
 import java.util.*;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.*;
-import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.*;
 import org.junit.jupiter.api.*;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.launcher.core.*;
@@ -251,13 +253,27 @@ class IsolationTest {
         void isSkipped() {}
     }
 
+    abstract static class MissesTheSeed {
+        @BeforeAll
+        static void prepare(@Autowired Ottla kafka) {
+            assertFinds(kafka);
+            var deserializer = new StringDeserializer();
+            try (var consumer = new KafkaConsumer<>(kafka.clientProperties(), deserializer, deserializer)) {
+                consumer.beginningOffsets(List.of(new TopicPartition("orders", 0)));
+            }
+        }
+
+        @Test
+        void passesWithAWarning() {}
+    }
+
     @TestClassOrder(ClassOrderer.ClassName.class)
     abstract static class SeededSuites extends Seeds {
         @Nested
         class A_AfterTheOuterSetup extends FindsTheSeed {}
 
         @Nested
-        class B_AfterATeardownWithoutATest extends Restores {}
+        class B_AfterATeardownWithoutATest extends MissesTheSeed {}
     }
 
     static class JUnitSeeds extends SeededSuites implements WithJUnit {}
@@ -271,13 +287,13 @@ class IsolationTest {
         class A_AfterTheOuterSetup extends FindsTheSeed {}
 
         @Nested
-        class B_AfterATeardownWithoutATest extends Restores {}
+        class B_AfterATeardownWithoutATest extends MissesTheSeed {}
     }
 
     @Test
     void aNestedSetupFindsTheMessagesOfTheOuterSetupButOfNoTeardown() {
         // The first class leaves a used broker for the second.
-        assertVerdicts(List.of(JUnitProduces.class, JUnitSeeds.class, PlainSeeds.class, ContextSeeds.class), 6,
+        assertVerdicts(List.of(JUnitProduces.class, JUnitSeeds.class, PlainSeeds.class, ContextSeeds.class), 3,
                 "isRefused.*" + REFUSED);
     }
 

@@ -18,7 +18,7 @@ function expectSetupToFind(name, topic, expectedValues) {
       await admin.fetchTopicOffsets(topic).finally(() => admin.disconnect());
       values = await readValues(topic);
     });
-    afterAll(() => send(topic, 'teardown'));
+    afterAll(() => broker.produce(topic, [{ value: 'teardown' }]));
     test(`finds [${expectedValues}]`, () => expect(values).toEqual(expectedValues));
   });
 }
@@ -46,10 +46,10 @@ describe('an outer setup after a test', () => {
 describe('a teardown whose tests never start', () => {
   beforeAll(() => {});
   describe('in Jest, a planned test is enough to run it', () => {
-    afterAll(() => send('invoices', 'teardown'));
+    afterAll(() => send('orders', 'teardown'));
     test.todo('a planned test, which is skipped');
   });
-  expectSetupToFind('the next setup', 'invoices', []);
+  expectSetupToFind('the next setup', 'orders', []);
 });
 
 describe('a teardown after a failed setup', () => {

@@ -69,13 +69,16 @@ class RunnerBroker:
         self._process = Process(encode_options(broker_options), flags)
         self.broker = Broker._from_process(self._process)
 
-    def reset_before_setup(self, outer_suites: Iterable[str]) -> None:
+    def prepare_setup(self, outer_suites: Iterable[str], may_reset: bool) -> None:
         """Removes what tests and teardowns have left, unless a running test requests the setup."""
-        if self._resets and self.needs_reset_before_setup and not self.is_in_test:
-            # pytest cannot handle an error here. The test repeats this call, and reports it.
-            with suppress(FailedError):
+        # pytest cannot handle an error here. The test repeats the check, and reports it.
+        with suppress(FailedError):
+            if self._resets and may_reset and self.needs_reset_before_setup and not self.is_in_test:
                 self.start_test(outer_suites, "each test")
                 self.needs_reset_before_setup = False
+            elif self._resets:
+                # This tells the broker whose messages the setup may miss.
+                self.broker._call("checkSetup", suites=list(outer_suites), hook="each test")
 
     def start_setup(self, suite: str) -> None:
         """Marks the start of a setup that runs once for several tests."""
