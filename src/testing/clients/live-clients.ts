@@ -166,11 +166,16 @@ export class LiveClients implements Stage {
     return response.finally(() => this.#shareFetches.delete(response));
   }
 
-  #trackWrite({ entry }: ClientRequest, result: unknown): unknown {
+  #trackWrite({ request, entry }: ClientRequest, result: unknown): unknown {
     // A write with an immediate response has already ended.
     if (!types.isPromise(result)) return result;
     this.traffic.onWriteStarted(entry);
-    return result.finally(() => this.traffic.onWriteEnded(entry));
+    // A write that waits for replicas never settles once its connection has closed.
+    const stopWatching = request.onClosed(() => this.traffic.onWriteEnded(entry));
+    return result.finally(() => {
+      stopWatching();
+      this.traffic.onWriteEnded(entry);
+    });
   }
 
   #handleMembership(call: ClientRequest, next: () => unknown): unknown {
