@@ -1,18 +1,20 @@
 /**
- * Answers a producer that does not know yet that a reset has moved a leader back. Its request would
- * not exist if the test ran alone, so it must neither use up a fault nor cause duplicates.
+ * Accepts the writes of a producer that does not know that a reset has moved a leader back. If the
+ * test ran alone, they would get no error, and KafkaJS loses or repeats messages after one.
  */
+import { types } from 'node:util';
 import { BoundedMap } from '../../base/bounded-map';
+import type { NodeId } from '../../base/ids';
+import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
 import type { Produce } from '../../protocol/apis/produce';
 import { Errors } from '../../protocol/errors';
 import type { Services } from '../../server/services';
-import { type NamedTopic, resolveTopicName } from '../../tools/observer/request-names';
+import { resolveTopicName } from '../../tools/observer/request-names';
+import type { TestCluster } from '../cluster';
 import { toPartitionKey } from '../state/broker-time';
 import type { ClientRequest, Stage } from '../traffic/traffic';
 
-/** Current clients send newer versions. They retry single partitions. */
-const KAFKAJS_PRODUCE_VERSION = 7;
 const MAX_MOVED_PARTITIONS = 10_000;
 
 export class OutdatedProducers implements Stage {
@@ -20,29 +22,48 @@ export class OutdatedProducers implements Stage {
   /** The leader epochs that resets have begun, by `toPartitionKey`. */
   readonly leaderEpochs = new BoundedMap<string, number>(MAX_MOVED_PARTITIONS);
 
-  handle(call: ClientRequest, next: () => unknown): unknown {
-    if (call.entry.api !== 'Produce' || !this.#mustFail(call)) return next();
-    const { handler, body, apiVersion } = call.request;
-    return handler.api.errorResponse(body, Errors.NOT_LEADER_OR_FOLLOWER, apiVersion);
-  }
+  constructor(private readonly cluster: TestCluster) {}
 
-  #mustFail({ request, services }: ClientRequest): boolean {
-    const { acks, topicData } = request.body as RequestOf<typeof Produce>;
-    const areMoved = topicData.flatMap((topic) =>
-      topic.partitionData.map(({ index }) => this.#isMovedAway(topic, index, services)),
-    );
-    // With acks=0, there is no response and no retry.
-    if (acks === 0 || !areMoved.includes(true)) return false;
-    // KafkaJS repeats all of a request that has partly failed, which would cause duplicates.
-    return request.apiVersion === KAFKAJS_PRODUCE_VERSION || !areMoved.includes(false);
-  }
-
-  #isMovedAway(namedTopic: NamedTopic, index: number, services: Services): boolean {
+  handle(call: ClientRequest, next: (services?: Services) => unknown): unknown {
+    const { request, services, connection, entry } = call;
+    if (entry.api !== 'Produce') return next();
+    const body = request.body as RequestOf<typeof Produce>;
     const image = services.image();
-    const topic = image.topicByName(resolveTopicName(namedTopic, image));
+    const findLeaderId = (topic: string, index: number) =>
+      this.#findRestoredLeader(image, topic, index) ?? services.nodeId;
+    const leaderIds = body.topicData.flatMap((topic) =>
+      topic.partitionData.map(({ index }) => findLeaderId(resolveTopicName(topic, image), index)),
+    );
+    if (leaderIds.every((nodeId) => nodeId === services.nodeId)) return next();
+
+    if (leaderIds.some((nodeId) => this.cluster.node(nodeId).state !== 'running')) {
+      // With acks=0, there is no response, so the handler closes the connection.
+      if (body.acks === 0) return next();
+      // The producer must find the leader itself, and only its retry may use up a fault.
+      const errorCode = Errors.NOT_LEADER_OR_FOLLOWER;
+      return request.handler.api.errorResponse(body, errorCode, request.apiVersion);
+    }
+
+    entry.leaderIds = [...new Set(leaderIds)];
+    const findLeaderServices: Services['findLeaderServices'] = (topic, index) => {
+      const leader = this.cluster.node(findLeaderId(topic, index)).broker;
+      // Only this node's observer knows the connection.
+      return leader && Object.create(leader.services, { observer: { value: services.observer } });
+    };
+    const result = next(
+      Object.create(services, { findLeaderServices: { value: findLeaderServices } }),
+    );
+    if (!types.isPromise(result)) return result;
+    connection.redirectedWrites.add(call);
+    return result.finally(() => connection.redirectedWrites.delete(call));
+  }
+
+  /** Returns the leader that a reset has elected, unless the leader has changed since then. */
+  #findRestoredLeader(image: MetadataImage, name: string, index: number): NodeId | undefined {
+    const topic = image.topicByName(name);
     const partition = topic?.partitions.get(index);
-    if (topic === undefined || partition === undefined) return false;
+    if (topic === undefined || partition === undefined) return undefined;
     const epoch = this.leaderEpochs.get(toPartitionKey({ topicId: topic.id, partition: index }));
-    return partition.leaderEpoch === epoch && partition.leader !== services.nodeId;
+    return partition.leaderEpoch === epoch ? partition.leader : undefined;
   }
 }

@@ -7,6 +7,7 @@ import type { NodeId, Uuid } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
+import type { InFlightRequest } from '../../server/connection/in-flight-request';
 import type { Session } from '../../server/session';
 import type { ConsumerConnection } from '../../tools/observer/consumer-connection';
 import type { ConsumerTracker } from '../../tools/observer/consumer-tracker';
@@ -18,6 +19,7 @@ import {
   resolveTopicName,
 } from '../../tools/observer/request-names';
 import { toPartitionKey } from '../state/broker-time';
+import type { OpenEntry } from './journal';
 
 type ShareFetchRequest = RequestOf<typeof ShareFetch>;
 
@@ -49,6 +51,8 @@ export interface ConnectionStatus {
 /** A connection on which a client has sent a request. */
 export class ClientConnection {
   readonly status: ConnectionStatus = { isOpen: true, wasDropped: false };
+  /** The unanswered Produce requests that write to the replicas of other nodes. */
+  readonly redirectedWrites = new Set<{ request: InFlightRequest; entry: OpenEntry }>();
   readonly #usedOffsets = new BoundedMap<string, Set<string>>(MAX_GROUPS);
   #isShareSessionTrimmed = false;
   /** The partitions that the client believes to be in its share session, by `toPartitionKey`. */

@@ -24,7 +24,10 @@ const MAX_DROPPED_WEIGHT = 10_000;
 const MAX_DROPPED_SHARE = 1 / 4;
 
 /** An entry whose request may still be running. */
-export type OpenEntry = { -readonly [Field in keyof JournalEntry]: JournalEntry[Field] };
+export type OpenEntry = { -readonly [Field in keyof JournalEntry]: JournalEntry[Field] } & {
+  /** The leaders to which a redirected Produce writes. Filters test them instead of `node`. */
+  leaderIds?: readonly number[];
+};
 
 /**
  * A bounded queue of entries. It remembers the names in the entries that it has dropped, so that it
@@ -33,7 +36,7 @@ export type OpenEntry = { -readonly [Field in keyof JournalEntry]: JournalEntry[
 export class Journal {
   #maxWeight = 0;
   /** The entries before `#startIndex` have been dropped. */
-  #entries: JournalEntry[] = [];
+  #entries: OpenEntry[] = [];
   #startIndex = 0;
   #totalWeight = 0;
   /** One dropped entry for each combination of names. Clients repeat only a few of them. */
@@ -86,7 +89,11 @@ export class Journal {
     return this.#entries
       .slice(this.#startIndex)
       .filter((entry) => matchesFilter(entry, filter))
-      .map((entry) => ({ ...entry, topics: [...entry.topics], groups: [...entry.groups] }));
+      .map(({ leaderIds: _, ...entry }) => ({
+        ...entry,
+        topics: [...entry.topics],
+        groups: [...entry.groups],
+      }));
   }
 
   /** Whether an entry that may match was dropped. */
@@ -128,14 +135,9 @@ export class Journal {
 }
 
 /** Combines the names that a filter can test. Entries with the same key match the same filters. */
-function toFilterKey({
-  api,
-  node,
-  clientId,
-  transactionalId,
-  topics,
-  groups,
-}: JournalEntry): string {
+function toFilterKey(entry: OpenEntry): string {
+  const { api, clientId, transactionalId, topics, groups } = entry;
+  const node = entry.leaderIds ?? entry.node;
   return JSON.stringify([api, node, clientId, transactionalId, [...topics].sort(), groups]);
 }
 
@@ -148,7 +150,7 @@ function weighEntry({ clientId, transactionalId, topics, groups }: JournalEntry)
 }
 
 /** Whether the entry matches every field that the filter has. */
-export function matchesFilter(entry: JournalEntry, filter: RequestFilter): boolean {
+export function matchesFilter(entry: OpenEntry, filter: RequestFilter): boolean {
   const { api, topic, group, transactionalId, clientId, node } = filter;
   return (
     (api === undefined || api === entry.api) &&
@@ -156,7 +158,7 @@ export function matchesFilter(entry: JournalEntry, filter: RequestFilter): boole
     (group === undefined || entry.groups.includes(group)) &&
     (transactionalId === undefined || transactionalId === entry.transactionalId) &&
     (clientId === undefined || clientId === entry.clientId) &&
-    (node === undefined || node === entry.node)
+    (node === undefined || (entry.leaderIds?.includes(node) ?? node === entry.node))
   );
 }
 

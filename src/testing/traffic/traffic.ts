@@ -72,7 +72,7 @@ interface HelperHooks {
 
 /**
  * The order in which a request passes through the stages:
- * - `outdated` fails writes to partitions that a reset has moved, so that they use up no fault.
+ * - `outdated` redirects writes to the leaders that a reset has elected, which faults must know.
  * - `fault` applies injected faults. Of several such stages, only the newest runs.
  * - `check` observes and fails requests for `checkGuarantee()`.
  * - `redelivery` makes groups process records twice.
@@ -285,9 +285,21 @@ export class Traffic implements RequestInterceptor {
       if (write.node === nodeId) this.#pendingWrites.delete(write);
     }
     for (const connection of this.#connections.values()) {
-      if (connection.nodeId !== nodeId) continue;
-      connection.consumerTracker.onClosed(connection.session);
-      this.#removeConnection(connection);
+      if (connection.nodeId === nodeId) {
+        connection.consumerTracker.onClosed(connection.session);
+        this.#removeConnection(connection);
+      } else {
+        this.#dropWritesTo(nodeId, connection);
+      }
+    }
+  }
+
+  /** A write that waits for an ended leader loses its connection, as if it had been sent there. */
+  #dropWritesTo(nodeId: NodeId, connection: ClientConnection): void {
+    for (const { request, entry } of connection.redirectedWrites) {
+      if (!entry.leaderIds?.includes(nodeId)) continue;
+      this.consumers.onDropped(connection);
+      request.resetConnection();
     }
   }
 

@@ -20,6 +20,11 @@ export function currentLeader(services: Services, topic: string, index: number):
   return { leaderId: partition.leader, leaderEpoch: partition.leaderEpoch };
 }
 
+/** Returns the services of the node whose replica gets the records of a Produce. */
+export function servicesToAppend(services: Services, topic: string, index: number): Services {
+  return services.findLeaderServices?.(topic, index) ?? services;
+}
+
 export interface NodeEndpoint {
   readonly nodeId: NodeId;
   readonly host: string;

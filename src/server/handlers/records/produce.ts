@@ -39,7 +39,7 @@ import {
   type Verifications,
   verifyTransaction,
 } from '../transactions/transaction-verification';
-import { currentLeader, NodeEndpoints } from './current-leader';
+import { currentLeader, NodeEndpoints, servicesToAppend } from './current-leader';
 import { MemoryCheck } from './memory-check';
 
 type Request = RequestOf<typeof Produce>;
@@ -186,14 +186,16 @@ class AppendResult {
   }
 
   /** Whether the records are as durable as `acks` requires, or an error has prevented it. */
-  isAcknowledged(acks: number, { replicas }: Services): boolean {
+  isAcknowledged(acks: number, services: Services): boolean {
     if (this.appended === undefined) return true;
     const { partition, lastOffset } = this.appended;
     const errorCode =
       acks === ALL ? partition.allAcksResult(lastOffset) : partition.leaderAckResult(lastOffset);
     if (errorCode === undefined) return false;
+    if (errorCode === Errors.NONE) return true;
     // A partition that was removed is offline, so it reports an error.
-    if (errorCode !== Errors.NONE) this.#errorCode = replicas.errorAfterWait(partition, errorCode);
+    const { replicas } = servicesToAppend(services, partition.topic, partition.index);
+    this.#errorCode = replicas.errorAfterWait(partition, errorCode);
     return true;
   }
 
@@ -213,10 +215,11 @@ function append(
   verification: Verification | undefined,
   rules: AppendRules,
   context: RequestContext,
-  services: Services,
+  requestServices: Services,
 ): AppendResult | Promise<AppendResult> {
   if (topic === undefined) return failed('', index, Errors.UNKNOWN_TOPIC_ID);
   if (!isAllowed) return failed(topic, index, Errors.TOPIC_AUTHORIZATION_FAILED);
+  const services = servicesToAppend(requestServices, topic, index);
   const { replicas } = services;
   const partition = replicas.get(topic, index);
   const missing =

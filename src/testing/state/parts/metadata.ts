@@ -51,7 +51,7 @@ const DISABLED_FEATURE_LEVEL = 0;
 
 /** Restores the metadata by letting the controller write records that undo the changes. */
 export class MetadataPart implements StatePart<SavedMetadata> {
-  readonly #outdatedProducers = new OutdatedProducers();
+  readonly #outdatedProducers: OutdatedProducers;
   readonly initial: SavedMetadata;
 
   constructor(
@@ -59,6 +59,7 @@ export class MetadataPart implements StatePart<SavedMetadata> {
     private readonly cluster: TestCluster,
   ) {
     this.initial = cluster.initialMetadata;
+    this.#outdatedProducers = new OutdatedProducers(cluster);
   }
 
   findBlocker(): Blocker {
