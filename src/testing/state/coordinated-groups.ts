@@ -8,6 +8,7 @@ import type { EpochGroup } from '../../group/epochs/group';
 import type { Group } from '../../group/group';
 import type { StreamsGroup } from '../../group/streams/group';
 import { sessionTimer } from '../../group/timers';
+import { printWarning } from '../../platform/process/host-process';
 import { CONSUMER_PROTOCOL_TYPE, decodeSubscribedTopics } from '../../protocol/consumer-protocol';
 import { MalformedFrameError } from '../../protocol/errors';
 import { type MemberIds, toMemberKey } from '../../tools/observer/consumer-connection';
@@ -195,8 +196,8 @@ export function removeReconnectingOnJoin(nodes: RunningNodes, cluster: TestClust
 }
 
 /**
- * Waits until the running KafkaJS members have noticed that their coordinators have moved. Their
- * next commit would fail, and unlike other clients, they would then process those records again.
+ * Waits until the running members that may be KafkaJS have noticed that their coordinators have
+ * moved. Their next commit would fail, and KafkaJS would then process those records again.
  */
 export async function waitForOutdatedMembers(
   nodes: RunningNodes,
@@ -210,15 +211,34 @@ export async function waitForOutdatedMembers(
   };
   const listOutdated = () =>
     listCoordinatedGroups(nodes, cluster)
-      .filter(({ isKafkaJs }) => isKafkaJs)
+      .filter((group) => group.isKafkaJs || hasNamelessClient(group, cluster))
       .flatMap(({ groupId, runningMemberIds }) =>
         runningMemberIds.map((memberId) => ({ groupId, memberId })),
       )
       .filter(isOutdated);
 
   await pollUntil(cluster.platform.clock, () => listOutdated().length === 0, COORDINATOR_WAIT);
+  const members = listOutdated();
   // A client that has exited during an outage must delay only one reset.
-  for (const member of listOutdated()) lastNodeByMember.delete(toMemberKey(member));
+  for (const member of members) lastNodeByMember.delete(toMemberKey(member));
+  for (const groupId of new Set(members.map((member) => member.groupId))) {
+    printWarning(
+      `ottla: the group ${JSON.stringify(groupId)} has not found its new coordinator, and may ` +
+        'repeat records. Let a failover test start its own service, and wait for its output.',
+    );
+  }
+}
+
+/**
+ * Whether a member's client is connected, and reports its software on no connection (KIP-511).
+ * Nothing else shows a KafkaJS consumer that has its own assigner.
+ */
+function hasNamelessClient({ coordinator, groupId }: CoordinatedGroup, { traffic }: TestCluster) {
+  const members = coordinator.decider.live.classicGroup(groupId)?.members.values() ?? [];
+  return [...members].some(({ clientId }) => {
+    const sessions = [...traffic.connections.keys()].filter((other) => other.clientId === clientId);
+    return sessions.length > 0 && sessions.every((other) => other.clientSoftwareName === 'unknown');
+  });
 }
 
 /**

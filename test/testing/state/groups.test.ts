@@ -126,9 +126,9 @@ test.each(['before', 'during', 'after'])(
   },
 );
 
-test('a reset waits until a KafkaJS member has found its new coordinator, but only once', async () => {
+test('a reset waits until a member without a software name has found its new coordinator, but only once', async () => {
   const broker = await startTwoNodes();
-  const { member } = await classicMemberOf(broker, 'RoundRobinAssigner');
+  const { member } = await classicMemberOf(broker, 'own assigner');
   const moveAndReset = async () => {
     await broker.moveCoordinator({ group: 'g' });
     const resetting = watch(broker, broker.reset());
@@ -139,7 +139,7 @@ test('a reset waits until a KafkaJS member has found its new coordinator, but on
   const first = await moveAndReset();
   const channel = await connectToCoordinator(broker, 'g', 'classic');
   await channel.request(Heartbeat, 2, member);
-  expect(await first.hasEnded()).toBe(true);
+  expect([await first.hasEnded(), broker.warnings]).toEqual([true, []]);
 
   // The member's old connection to this coordinator does not show that it knows of the move.
   const second = await moveAndReset();
@@ -147,6 +147,33 @@ test('a reset waits until a KafkaJS member has found its new coordinator, but on
   const third = watch(broker, broker.reset());
   await broker.clock.sleep(1000);
   expect(await third.hasEnded()).toBe(true);
+  expect(broker.warnings).toEqual([expect.stringMatching(/group "g" .* new coordinator/)]);
+});
+
+test.each([
+  ['does not wait', 'range', true],
+  ['waits', 'RoundRobinAssigner', false],
+])(
+  'if another connection of its client id has a software name, a reset %s for a member with the assignor %s',
+  async (_, assignor, hasEnded) => {
+    const broker = await startTwoNodes();
+    await (await broker.connect('classic')).fetchApiVersions();
+    await classicMemberOf(broker, assignor);
+    await broker.moveCoordinator({ group: 'g' });
+    const resetting = watch(broker, broker.reset());
+    await broker.clock.sleep(1000);
+    expect(await resetting.hasEnded()).toBe(hasEnded);
+    await resetting.done;
+  },
+);
+
+test('a reset does not wait for a client without a software name that has exited during an outage', async () => {
+  const broker = await startTwoNodes();
+  await broker.moveCoordinator({ group: 'g' }, { to: 2 });
+  await classicMemberOf(broker);
+  await broker.cluster.node(2).restart();
+  await broker.reset();
+  expect([Object.keys(await listMembers(broker)), broker.warnings]).toEqual([['g'], []]);
 });
 
 test('a reset removes the offsets on every node, and a restore brings them back', async () => {
