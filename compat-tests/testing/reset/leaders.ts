@@ -3,7 +3,7 @@
  * them back. It begins the next test with outdated metadata. The service copies `in` to `out`.
  */
 import { deepStrictEqual, notDeepStrictEqual, ok, rejects } from 'node:assert/strict';
-import { Kafka, logLevel } from 'kafkajs';
+import { Kafka, logLevel, type PartitionAssigner, PartitionAssigners } from 'kafkajs';
 import { type RunningCluster, startCluster } from '../../../src';
 import { Metadata } from '../../../src/protocol/apis';
 import { ask } from '../../../test/testing/embed/cluster-requests';
@@ -77,12 +77,13 @@ async function run(library: Library): Promise<void> {
   }
 }
 
-/** kafkajs sends one request to each leader, and retries whole requests. */
-async function checkKafkajsBatches(): Promise<void> {
-  const cluster = await startCluster({ topics: ['out:6'] });
+/** For a retry, kafkajs repeats whole requests, and distributes messages without keys anew. */
+async function checkKafkajsBatches(hasKeys: boolean): Promise<void> {
+  // With three partitions, only one of the requests goes to a former leader.
+  const cluster = await startCluster({ topics: [hasKeys ? 'out:6' : 'out:3'] });
   const producer = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING }).producer();
   const values = [...'abcdefghijklmnopqrstuvwxyz'];
-  const messages = values.map((value) => ({ key: value, value }));
+  const messages = values.map((value) => ({ key: hasKeys ? value : null, value }));
   try {
     await producer.connect();
     for (const node of cluster.nodes) {
@@ -101,14 +102,92 @@ async function checkKafkajsBatches(): Promise<void> {
   }
 }
 
-const batchSuite: OwnBrokersSuite = {
+/** After a commit to the former coordinator, kafkajs rejoins and processes those records again. */
+async function checkKafkajsAssigner(): Promise<void> {
+  const cluster = await startCluster({ topics: ['in'] });
+  const assigner: PartitionAssigner = (context) => {
+    const roundRobin = PartitionAssigners.roundRobin(context);
+    // Its method `protocol` reads the name from the object.
+    return { ...roundRobin, name: 'own' };
+  };
+  const kafka = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING });
+  const consumer = kafka.consumer({ groupId: 'g', partitionAssigners: [assigner] });
+  const values: string[] = [];
+  try {
+    await consumer.subscribe({ topic: 'in', fromBeginning: true });
+    await consumer.run({
+      eachMessage: async ({ message }) => void values.push(`${message.value}`),
+    });
+    await cluster.moveCoordinator({ group: 'g' });
+    await cluster.reset();
+    await cluster.produce('in', [{ value: 'a' }]);
+    await cluster.waitForIdle('g', LONG_TIMEOUT);
+    deepStrictEqual(values, ['a']);
+  } finally {
+    await consumer.disconnect();
+    await cluster.stop();
+  }
+}
+
+/** The check must see, hold and fail the writes that arrive at the former leader. */
+async function checkGuaranteeAfterMove(): Promise<void> {
+  const cluster = await startCluster({ topics: ['in', 'out'] });
+  const kafka = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING });
+  const [consumer, producer] = [kafka.consumer({ groupId: 'g' }), kafka.producer()];
+  const send = (value: Buffer | null) => producer.send({ topic: 'out', messages: [{ value }] });
+  let ignoresErrors = false;
+  const checkAfterMove = async () => {
+    await cluster.moveLeader('out');
+    await send(null);
+    await cluster.reset();
+    await cluster.checkGuarantee({
+      group: 'g',
+      guarantee: 'at-least-once',
+      outputs: ['out'],
+      failFor: 1000,
+      produce: (id) => cluster.produce('in', [{ value: id }]),
+    });
+  };
+  try {
+    await producer.connect();
+    await consumer.subscribe({ topic: 'in', fromBeginning: true });
+    await consumer.run({
+      async eachMessage({ message }) {
+        const sending = send(message.value);
+        await (ignoresErrors ? Promise.allSettled([sending]) : sending);
+      },
+    });
+    await checkAfterMove();
+    ignoresErrors = true;
+    await rejects(checkAfterMove(), /loses messages/);
+  } finally {
+    await Promise.all([consumer.disconnect(), producer.disconnect()]);
+    await cluster.stop();
+  }
+}
+
+const kafkajsSuite: OwnBrokersSuite = {
   name: 'reset-cluster',
   broker: 'own',
   missing: async () => undefined,
   cases: [
     {
       name: 'kafkajs writes a batch with keys once after the leaders moved back',
-      run: checkKafkajsBatches,
+      run: () => checkKafkajsBatches(true),
+    },
+    {
+      name: 'kafkajs writes a batch without keys once after the leaders moved back',
+      run: () => checkKafkajsBatches(false),
+    },
+    {
+      name: 'kafkajs with its own assigner processes a record once after its coordinator moved',
+      isLong: true,
+      run: checkKafkajsAssigner,
+    },
+    {
+      name: 'checkGuarantee() judges a service that writes to a former leader',
+      isLong: true,
+      run: checkGuaranteeAfterMove,
     },
   ],
 };
@@ -127,4 +206,4 @@ const serviceSuites: OwnBrokersSuite[] = LIBRARIES.map((library) => ({
   ],
 }));
 
-export const leaderSuites = [...serviceSuites, batchSuite];
+export const leaderSuites = [...serviceSuites, kafkajsSuite];
