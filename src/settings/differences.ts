@@ -252,9 +252,9 @@ export const PERMANENT_DIFFERENCES = {
       'A Fetch for offsets that `reset()` has removed gets the records after them. Groups with ' +
       'running members get a commit at the start of each emptied partition. A position that the ' +
       'Java client has only looked up counts as read. In `restore()`, members are told to ' +
-      'rejoin, and so is Kafka Streams in `reset()`. Version 7 of Produce fails as a whole if a ' +
-      'reset has moved one of its partitions away, or KafkaJS would write the others twice. ' +
-      'A reset also waits until KafkaJS members have found a coordinator that has moved.',
+      'rejoin, and so is Kafka Streams in `reset()`. After a reset has moved a leader back, ' +
+      'the other nodes accept writes for that partition until its leader changes again. A reset ' +
+      'also waits until members that may be KafkaJS have found a coordinator that has moved.',
     reason: 'Running clients must survive a reset.',
   },
   'replicas-fit-cluster': {

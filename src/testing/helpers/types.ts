@@ -463,7 +463,7 @@ export interface RequestFilter {
   readonly transactionalId?: string;
   /** The `client.id` of the sender. */
   readonly clientId?: string;
-  /** The id of the broker that received the request. */
+  /** The id of the broker that received the request, or to which a former leader passed it. */
   readonly node?: number;
 }
 
