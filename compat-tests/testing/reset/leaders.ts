@@ -130,15 +130,24 @@ async function checkKafkajsAssigner(): Promise<void> {
 }
 
 /** The check must see, hold and fail the writes that arrive at the former leader. */
-async function checkGuaranteeAfterMove(): Promise<void> {
+async function checkGuaranteeAfterMove(service: { ignoresErrors: boolean }): Promise<void> {
   const cluster = await startCluster({ topics: ['in', 'out'] });
   const kafka = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING });
-  const [consumer, producer] = [kafka.consumer({ groupId: 'g' }), kafka.producer()];
+  // With the default intervals and retries, a check takes 20 s.
+  const consumer = kafka.consumer({ groupId: 'g', heartbeatInterval: 100, maxWaitTimeInMs: 100 });
+  const producer = kafka.producer({ retry: { retries: 0 } });
   const send = (value: Buffer | null) => producer.send({ topic: 'out', messages: [{ value }] });
-  let ignoresErrors = false;
-  const checkAfterMove = async () => {
+  try {
     await cluster.moveLeader('out');
+    await producer.connect();
     await send(null);
+    await consumer.subscribe({ topic: 'in', fromBeginning: true });
+    await consumer.run({
+      async eachMessage({ message }) {
+        const sending = send(message.value);
+        await (service.ignoresErrors ? Promise.allSettled([sending]) : sending);
+      },
+    });
     await cluster.reset();
     await cluster.checkGuarantee({
       group: 'g',
@@ -147,19 +156,6 @@ async function checkGuaranteeAfterMove(): Promise<void> {
       failFor: 1000,
       produce: (id) => cluster.produce('in', [{ value: id }]),
     });
-  };
-  try {
-    await producer.connect();
-    await consumer.subscribe({ topic: 'in', fromBeginning: true });
-    await consumer.run({
-      async eachMessage({ message }) {
-        const sending = send(message.value);
-        await (ignoresErrors ? Promise.allSettled([sending]) : sending);
-      },
-    });
-    await checkAfterMove();
-    ignoresErrors = true;
-    await rejects(checkAfterMove(), /loses messages/);
   } finally {
     await Promise.all([consumer.disconnect(), producer.disconnect()]);
     await cluster.stop();
@@ -187,7 +183,10 @@ const kafkajsSuite: OwnBrokersSuite = {
     {
       name: 'checkGuarantee() judges a service that writes to a former leader',
       isLong: true,
-      run: checkGuaranteeAfterMove,
+      async run() {
+        await checkGuaranteeAfterMove({ ignoresErrors: false });
+        await rejects(checkGuaranteeAfterMove({ ignoresErrors: true }), /loses messages/);
+      },
     },
   ],
 };

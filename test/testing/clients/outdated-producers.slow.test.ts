@@ -236,7 +236,7 @@ describe('a kill of the leader closes the connection of a write that waits', () 
   test('for the coordinator of its transaction', async () => {
     const scene = await startAfterReset();
     const { batch } = await initTransactions(scene);
-    await scene.broker.moveCoordinator({ transactionalId: 'tx' }, { to: 3 });
+    await scene.broker.moveCoordinator({ transactionalId: 'tx', to: 3 });
     await expectClosedByKill(scene, scene.send([scene.moved], { version: 12, batch }));
   });
 

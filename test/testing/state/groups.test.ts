@@ -169,7 +169,7 @@ test.each([
 
 test('a reset does not wait for a client without a software name that has exited during an outage', async () => {
   const broker = await startTwoNodes();
-  await broker.moveCoordinator({ group: 'g' }, { to: 2 });
+  await broker.moveCoordinator({ group: 'g', to: 2 });
   await classicMemberOf(broker);
   await broker.cluster.node(2).restart();
   await broker.reset();

@@ -89,7 +89,7 @@ function resetActivity({ services, quorum }: TestableNode): void {
   nodeId: 'stays', clusterId: 'stays', logger: 'stays', offload: 'stays', disk: 'stays',
   controller: 'stays', forwardedRequests: 'stays', heartbeats: 'stays', quorum: 'stays',
   apiVersionManager: 'stays', provenance: 'stays', brokers: 'stays', controllers: 'stays',
-  unsentBytes: 'stays', interceptor: 'stays',
+  unsentBytes: 'stays', interceptor: 'stays', findLeaderServices: 'stays',
   // A broker gives each warning once, and not once in each test.
   warnings: 'stays',
 }) satisfies Record<keyof Services | keyof ImageParts, keyof typeof PARTS | 'stays'>;
