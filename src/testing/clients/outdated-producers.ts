@@ -13,6 +13,8 @@ import type { Services } from '../../server/services';
 import { resolveTopicName } from '../../tools/observer/request-names';
 import type { TestCluster } from '../cluster';
 import { toPartitionKey } from '../state/broker-time';
+import { FAILING_EFFECTS } from '../traffic/active-fault';
+import { matchesFilter } from '../traffic/journal';
 import type { ClientRequest, Stage } from '../traffic/traffic';
 
 const MAX_MOVED_PARTITIONS = 10_000;
@@ -36,7 +38,8 @@ export class OutdatedProducers implements Stage {
     );
     if (leaderIds.every((nodeId) => nodeId === services.nodeId)) return next();
 
-    if (leaderIds.some((nodeId) => this.cluster.node(nodeId).state !== 'running')) {
+    const isLeaderDown = leaderIds.some((nodeId) => this.cluster.node(nodeId).state !== 'running');
+    if (isLeaderDown || (body.acks !== 0 && mayFaultHitKafkaJs(call))) {
       // With acks=0, there is no response, so the handler closes the connection.
       if (body.acks === 0) return next();
       // The producer must find the leader itself, and only its retry may use up a fault.
@@ -66,4 +69,16 @@ export class OutdatedProducers implements Stage {
     const epoch = this.leaderEpochs.get(toPartitionKey({ topicId: topic.id, partition: index }));
     return partition.leaderEpoch === epoch ? partition.leader : undefined;
   }
+}
+
+/**
+ * Whether a fault can fail, or has failed, a request of the same `send()` to any node. KafkaJS then
+ * refreshes its metadata, and would send the records that were accepted here to their leader again.
+ */
+function mayFaultHitKafkaJs({ request, entry, traffic }: ClientRequest): boolean {
+  if (request.session.clientSoftwareName !== 'unknown') return false;
+  return traffic.listFaults().some(({ fault }) => {
+    const isFailing = FAILING_EFFECTS.some((effect) => fault[effect] !== undefined);
+    return isFailing && matchesFilter(entry, { ...fault, node: entry.node });
+  });
 }

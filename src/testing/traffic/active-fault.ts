@@ -31,7 +31,7 @@ export const EFFECTS = [
   'hold',
   'duplicate',
 ] as const satisfies readonly (keyof FaultEffects)[];
-const FAILING_EFFECTS: readonly (keyof FaultEffects)[] = [
+export const FAILING_EFFECTS: readonly (keyof FaultEffects)[] = [
   'error',
   'loseResponse',
   'resetConnection',

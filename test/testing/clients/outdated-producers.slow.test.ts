@@ -17,6 +17,8 @@ interface SendOptions {
   readonly version?: number;
   readonly value?: string;
   readonly batch?: BatchOptions;
+  /** KafkaJS reports no software name. */
+  readonly isNameless?: boolean;
 }
 
 /** Starts three nodes. Node 2 leads the partition `moved` again, and node 1 leads `unmoved`. */
@@ -33,6 +35,7 @@ async function startAfterReset(options: StartClusterOptions = {}) {
     const { acks = -1, version = 7, value = 'v', batch } = sendOptions;
     const records = buildBatch([{ timestamp: broker.clock.wallMs(), key: 'k', value }], batch);
     const channel = await broker.connect();
+    if (!sendOptions.isNameless) await channel.fetchApiVersions();
     const { responses } = await channel.request(Produce, version, {
       transactionalId: batch?.isTransactional ? 'tx' : null,
       acks,
@@ -139,6 +142,19 @@ describe('a fault', () => {
     expect(await contents(broker)).toEqual(['0:v']);
     expect(await send([moved], { batch })).toEqual(['NONE']);
     expect([await fault.hits(), await contents(broker)]).toEqual([1, ['0:v']]);
+  });
+
+  test('that can fail a write of KafkaJS makes it find the leader first, even after its last hit', async () => {
+    const { broker, moved, unmoved, send } = await startAfterReset();
+    const options = { isNameless: true };
+    await broker.inject({ api: 'Produce', latency: 1 });
+    await broker.inject({ topic: 'other', loseResponse: true, optional: true });
+    expect(await send([moved], options)).toEqual(['NONE']);
+
+    await broker.inject({ api: 'Produce', error: 'NOT_ENOUGH_REPLICAS', times: 1 });
+    expect(await send([moved, unmoved], options)).toEqual([NOT_LEADER, NOT_LEADER]);
+    expect(await send([unmoved], options)).toEqual(['NOT_ENOUGH_REPLICAS']);
+    expect(await send([moved], options)).toEqual([NOT_LEADER]);
   });
 
   test('duplicates each record once', async () => {
