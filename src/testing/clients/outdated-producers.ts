@@ -8,14 +8,15 @@ import type { NodeId } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
 import type { Produce } from '../../protocol/apis/produce';
-import { Errors } from '../../protocol/errors';
+import { Errors, isRetriable } from '../../protocol/errors';
 import type { Services } from '../../server/services';
 import { resolveTopicName } from '../../tools/observer/request-names';
 import type { TestCluster } from '../cluster';
+import type { Fault } from '../helpers/types';
 import { toPartitionKey } from '../state/broker-time';
 import { FAILING_EFFECTS } from '../traffic/active-fault';
 import { matchesFilter } from '../traffic/journal';
-import type { ClientRequest, Stage } from '../traffic/traffic';
+import type { ClientRequest, FaultStatus, Stage } from '../traffic/traffic';
 
 const MAX_MOVED_PARTITIONS = 10_000;
 
@@ -39,9 +40,9 @@ export class OutdatedProducers implements Stage {
     if (leaderIds.every((nodeId) => nodeId === services.nodeId)) return next();
 
     const isLeaderDown = leaderIds.some((nodeId) => this.cluster.node(nodeId).state !== 'running');
-    if (isLeaderDown || (body.acks !== 0 && mayFaultHitKafkaJs(call))) {
-      // With acks=0, there is no response, so the handler closes the connection.
-      if (body.acks === 0) return next();
+    // With acks=0, there is no response, so the handler closes the connection.
+    if (isLeaderDown && body.acks === 0) return next();
+    if (isLeaderDown || (body.acks !== 0 && mayKafkaJsResend(call, leaderIds))) {
       // The producer must find the leader itself, and only its retry may use up a fault.
       const errorCode = Errors.NOT_LEADER_OR_FOLLOWER;
       return request.handler.api.errorResponse(body, errorCode, request.apiVersion);
@@ -72,13 +73,28 @@ export class OutdatedProducers implements Stage {
 }
 
 /**
- * Whether a fault can fail, or has failed, a request of the same `send()` to any node. KafkaJS then
- * refreshes its metadata, and would send the records that were accepted here to their leader again.
+ * Whether a fault spares this request, but can fail or has failed another one of the same `send()`.
+ * KafkaJS then refreshes its metadata, and would send the accepted records to their leader again.
  */
-function mayFaultHitKafkaJs({ request, entry, traffic }: ClientRequest): boolean {
+function mayKafkaJsResend(
+  { request, entry, traffic }: ClientRequest,
+  leaderIds: readonly NodeId[],
+): boolean {
   if (request.session.clientSoftwareName !== 'unknown') return false;
-  return traffic.listFaults().some(({ fault }) => {
-    const isFailing = FAILING_EFFECTS.some((effect) => fault[effect] !== undefined);
-    return isFailing && matchesFilter(entry, { ...fault, node: entry.node });
-  });
+  const faults = traffic
+    .listFaults()
+    .filter(
+      ({ fault }) => causesRetry(fault) && matchesFilter(entry, { ...fault, node: entry.node }),
+    );
+  const hitsThisRequest = ({ fault, hits, isOver }: FaultStatus): boolean => {
+    const hitsEachMatch = fault.nth === undefined && fault.probability === undefined;
+    const hasHitsLeft = !isOver && hits !== fault.times;
+    return hitsEachMatch && hasHitsLeft && matchesFilter({ ...entry, leaderIds }, fault);
+  };
+  return faults.length > 0 && !faults.some(hitsThisRequest);
+}
+
+function causesRetry(fault: Fault): boolean {
+  if (fault.error !== undefined) return isRetriable(Errors[fault.error]);
+  return FAILING_EFFECTS.some((effect) => fault[effect] !== undefined);
 }

@@ -11,6 +11,7 @@ import { clientOf, contents, startTwoNodes } from '../state/simulated-clients';
 const NOT_LEADER = 'NOT_LEADER_OR_FOLLOWER';
 /** Enough for a few round trips, and less than any timeout of the cluster. */
 const MOMENT_MS = 100;
+const KAFKAJS = { isNameless: true };
 
 interface SendOptions {
   readonly acks?: number;
@@ -144,17 +145,28 @@ describe('a fault', () => {
     expect([await fault.hits(), await contents(broker)]).toEqual([1, ['0:v']]);
   });
 
-  test('that can fail a write of KafkaJS makes it find the leader first, even after its last hit', async () => {
+  test('that hits a write of KafkaJS is its only error', async () => {
+    const { broker, moved, send } = await startAfterReset();
+    await broker.inject({ api: 'Produce', node: 2, error: 'NOT_ENOUGH_REPLICAS', times: 1 });
+    expect(await send([moved], KAFKAJS)).toEqual(['NOT_ENOUGH_REPLICAS']);
+  });
+
+  test('that makes KafkaJS retry another request fails the write as a whole', async () => {
     const { broker, moved, unmoved, send } = await startAfterReset();
-    const options = { isNameless: true };
+    await broker.inject({ api: 'Produce', node: 1, error: 'NOT_ENOUGH_REPLICAS', times: 1 });
+    expect(await send([moved], KAFKAJS)).toEqual([NOT_LEADER]);
+    expect(await send([unmoved], KAFKAJS)).toEqual(['NOT_ENOUGH_REPLICAS']);
+    expect(await send([moved, unmoved], KAFKAJS)).toEqual([NOT_LEADER, NOT_LEADER]);
+    expect(await send([moved])).toEqual(['NONE']);
+  });
+
+  test('that causes no retry for its topic lets a write of KafkaJS pass', async () => {
+    const { broker, moved, send } = await startAfterReset();
     await broker.inject({ api: 'Produce', latency: 1 });
     await broker.inject({ topic: 'other', loseResponse: true, optional: true });
-    expect(await send([moved], options)).toEqual(['NONE']);
-
-    await broker.inject({ api: 'Produce', error: 'NOT_ENOUGH_REPLICAS', times: 1 });
-    expect(await send([moved, unmoved], options)).toEqual([NOT_LEADER, NOT_LEADER]);
-    expect(await send([unmoved], options)).toEqual(['NOT_ENOUGH_REPLICAS']);
-    expect(await send([moved], options)).toEqual([NOT_LEADER]);
+    await broker.inject({ api: 'Produce', error: 'MESSAGE_TOO_LARGE', times: 1 });
+    expect(await send([moved], KAFKAJS)).toEqual(['MESSAGE_TOO_LARGE']);
+    expect(await send([moved], KAFKAJS)).toEqual(['NONE']);
   });
 
   test('duplicates each record once', async () => {
