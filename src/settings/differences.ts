@@ -253,9 +253,9 @@ export const PERMANENT_DIFFERENCES = {
       'running members get a commit at the start of each emptied partition. A position that the ' +
       'Java client has only looked up counts as read. In `restore()`, members are told to ' +
       'rejoin, and so is Kafka Streams in `reset()`. After a reset has moved a leader back, ' +
-      'the other nodes accept writes for that partition until its leader changes again. If the ' +
-      'leader is down, or a fault may make KafkaJS send them again, such a request fails as a ' +
-      'whole. After a `snapshot()`, Fetch reports a log start offset above 0 as -1. A reset ' +
+      'the other nodes accept writes for that partition until its leader changes again. Such a ' +
+      'Produce fails as a whole if the leader is down, or if a fault could make KafkaJS write ' +
+      'its records twice. After a `snapshot()`, Fetch reports a log start offset above 0 as -1. A reset ' +
       'also waits until members that may be KafkaJS have found a coordinator that has moved.',
     reason: 'Running clients must survive a reset.',
   },

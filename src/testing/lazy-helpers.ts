@@ -123,6 +123,7 @@ export class LazyHelpers {
     consumers.forgetReconnectingClients();
     await this.#reset({ deleteTopics: true, deleteSubjects: 'own' });
     this.#localHelpers?.diagnostics.forgetFailures();
+    this.cluster.clients.hasSnapshot = false;
     setupWrites.startFile();
   }
 

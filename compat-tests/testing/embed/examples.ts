@@ -224,9 +224,9 @@ const GUIDE: readonly Case[] = [
 ];
 
 const PAGES_WITH_EXAMPLES = [
-  'docs/guides/assertions.md',
-  'docs/guides/faults.md',
-  'docs/reference/test-helpers.md',
+  { path: 'docs/guides/assertions.md', hasService: true },
+  { path: 'docs/guides/faults.md', hasService: true },
+  { path: 'docs/reference/test-helpers.md', hasService: false },
 ];
 
 /** The hooks that start and stop a page's service: once for the file, or for each test. */
@@ -235,14 +235,14 @@ const SERVICE_HOOKS = /^(before|after)(?:All|Each)\b/gm;
 /** A busy machine hides the races with a waiting Fetch, unless it waits as long as in Kafka. */
 const LONG_FETCH_WAIT =
   "module.exports.globals.ottla.settings = { 'ottla.fetch.max.wait.ms': 500 };";
-/** In this order, the example of `redeliver()` follows one that leaves a Fetch waiting. */
+/** The order is fixed, so that a failure can be repeated. */
 const PAGE_SEED = 1;
 
 /**
  * A page's first JavaScript block is a file with one test. Each other one adds a test. They run in
  * a shuffled order, once for each lifetime of the service.
  */
-function createPageCase(path: string): Case {
+function createPageCase({ path, hasService }: { path: string; hasService: boolean }): Case {
   return {
     name: `the examples in ${path} work`,
     run: () =>
@@ -253,7 +253,9 @@ function createPageCase(path: string): Case {
             ? body
             : `test('example ${index + 2}', async () => {\n${body}});`,
         );
-        for (const lifetime of LIFETIMES) {
+        if (hasService) match(file, SERVICE_HOOKS);
+        const lifetimes = hasService ? LIFETIMES : [''];
+        for (const lifetime of lifetimes) {
           const source = [file.replace(SERVICE_HOOKS, `$1${lifetime}`), ...tests].join('\n');
           writeFileSync(join(dir, 'jest', `page-before${lifetime}.test.js`), source);
         }
@@ -261,7 +263,7 @@ function createPageCase(path: string): Case {
 
         const args = ['--testTimeout=60000', '--randomize', `--seed=${PAGE_SEED}`, 'page'];
         const output = await runScript(dir, { script: 'jest', args: [MAX_WORKERS, ...args] });
-        match(output, RegExp(`Tests: +${LIFETIMES.length * (tests.length + 1)} passed`));
+        match(output, RegExp(`Tests: +${lifetimes.length * (tests.length + 1)} passed`));
       }),
   };
 }

@@ -292,7 +292,7 @@ def pytest_fixture_setup(
 
 
 def pytest_fixture_post_finalizer(request: pytest.FixtureRequest) -> None:
-    """Runs after each teardown, and so after each test, which has our automatic fixture."""
+    """Runs after each teardown. Every test has an autouse fixture, so it runs after tests too."""
     # Even code that does not request our fixtures can reach the broker through its variables.
     if _RUNNING in request.config.stash:
         request.config.stash[_RUNNING].needs_reset_before_setup = True

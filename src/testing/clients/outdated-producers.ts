@@ -24,11 +24,17 @@ export class OutdatedProducers implements Stage {
   readonly type = 'outdated';
   /** The leader epochs that resets have begun, by `toPartitionKey`. */
   readonly leaderEpochs = new BoundedMap<string, number>(MAX_MOVED_PARTITIONS);
+  /** The faults that were over at the last Metadata request. The `send()` that they hit is past. */
+  #pastFaultIds: readonly number[] = [];
 
   constructor(private readonly cluster: TestCluster) {}
 
   handle(call: ClientRequest, next: (services?: Services) => unknown): unknown {
-    const { request, services, connection, entry } = call;
+    const { request, services, connection, entry, traffic } = call;
+    if (entry.api === 'Metadata') {
+      const endedFaults = traffic.listFaults().filter(({ isOver }) => isOver);
+      this.#pastFaultIds = endedFaults.map(({ id }) => id);
+    }
     if (entry.api !== 'Produce') return next();
     const body = request.body as RequestOf<typeof Produce>;
     const image = services.image();
@@ -42,7 +48,7 @@ export class OutdatedProducers implements Stage {
     const isLeaderDown = leaderIds.some((nodeId) => this.cluster.node(nodeId).state !== 'running');
     // With acks=0, there is no response, so the handler closes the connection.
     if (isLeaderDown && body.acks === 0) return next();
-    if (isLeaderDown || (body.acks !== 0 && mayKafkaJsResend(call, leaderIds))) {
+    if (isLeaderDown || (body.acks !== 0 && this.#mayKafkaJsResend(call, leaderIds))) {
       // The producer must find the leader itself, and only its retry may use up a fault.
       const errorCode = Errors.NOT_LEADER_OR_FOLLOWER;
       return request.handler.api.errorResponse(body, errorCode, request.apiVersion);
@@ -70,28 +76,31 @@ export class OutdatedProducers implements Stage {
     const epoch = this.leaderEpochs.get(toPartitionKey({ topicId: topic.id, partition: index }));
     return partition.leaderEpoch === epoch ? partition.leader : undefined;
   }
+
+  /**
+   * Whether a fault spares this request, but can fail or has failed another one of the same
+   * `send()`. KafkaJS then refreshes its metadata, and would send the records that were accepted
+   * here to their leader again.
+   */
+  #mayKafkaJsResend({ request, entry, traffic }: ClientRequest, leaderIds: NodeId[]): boolean {
+    // A request passes this stage again after the faults, and is then already accepted.
+    const isAccepted = entry.leaderIds !== undefined;
+    if (isAccepted || request.session.clientSoftwareName !== 'unknown') return false;
+
+    const faults = traffic
+      .listFaults()
+      .filter(({ id, fault }) => causesRetry(fault) && !this.#pastFaultIds.includes(id))
+      .filter(({ fault }) => matchesFilter(entry, { ...fault, node: entry.node }));
+    const acceptedEntry = { ...entry, leaderIds };
+    const hitsThisRequest = (status: FaultStatus) =>
+      hitsNextMatch(status) && matchesFilter(acceptedEntry, status.fault);
+    return faults.length > 0 && !faults.some(hitsThisRequest);
+  }
 }
 
-/**
- * Whether a fault spares this request, but can fail or has failed another one of the same `send()`.
- * KafkaJS then refreshes its metadata, and would send the accepted records to their leader again.
- */
-function mayKafkaJsResend(
-  { request, entry, traffic }: ClientRequest,
-  leaderIds: readonly NodeId[],
-): boolean {
-  if (request.session.clientSoftwareName !== 'unknown') return false;
-  const faults = traffic
-    .listFaults()
-    .filter(
-      ({ fault }) => causesRetry(fault) && matchesFilter(entry, { ...fault, node: entry.node }),
-    );
-  const hitsThisRequest = ({ fault, hits, isOver }: FaultStatus): boolean => {
-    const hitsEachMatch = fault.nth === undefined && fault.probability === undefined;
-    const hasHitsLeft = !isOver && hits !== fault.times;
-    return hitsEachMatch && hasHitsLeft && matchesFilter({ ...entry, leaderIds }, fault);
-  };
-  return faults.length > 0 && !faults.some(hitsThisRequest);
+function hitsNextMatch({ fault, hits, isOver }: FaultStatus): boolean {
+  const isSelective = fault.nth !== undefined || fault.probability !== undefined;
+  return !isSelective && !isOver && hits !== fault.times;
 }
 
 function causesRetry(fault: Fault): boolean {

@@ -188,6 +188,7 @@ export interface HelperCalls {
   /**
    * Rejects if the setup of one of `suites` has called `produce()`, and no `snapshot()` or
    * `reset()` in that setup has followed. The error recommends `hook`, such as `beforeEach`.
+   * The next setup gets a warning if it reads a topic whose messages from `suites` are gone.
    */
   checkSetup(suites: readonly string[], hook: string): Promise<void>;
   /**
@@ -471,7 +472,7 @@ export interface RequestFilter {
 export interface JournalEntry {
   /** When it arrived, in milliseconds since 1970. */
   readonly timestamp: number;
-  /** The id of the broker that received it. */
+  /** The id of the broker that received it, even if that passed it on as a former leader. */
   readonly node: number;
   /** Kafka's name of the request, such as `Produce`. */
   readonly api: ApiName;

@@ -114,7 +114,7 @@ export class TestPreparer {
    */
   async beforeSuite(suite: string, outerSuites: readonly string[]): Promise<void> {
     if (this.#resetOptions === undefined || !this.#runningTests.isEmpty) return;
-    // Any other suite has ended, so its teardown has run, even if none of its tests has started.
+    // If the last setup is not an outer one, its suite has ended, and its teardown may have run.
     const followsOuterSetup = outerSuites.some((outerSuite) => outerSuite === this.#lastSetup);
     this.#lastSetup = suite;
     try {
@@ -139,7 +139,7 @@ export class TestPreparer {
    * setup of one of the test's `suites` has produced messages, which the reset removes.
    */
   async beforeTest(test: RunnerTest, suites: readonly string[]): Promise<void> {
-    this.endSetups();
+    this.onTestOrTeardown();
     const setupCheck = this.#checkSetup(suites);
     if (this.#runningTests.add(test)) this.#preparation = setupCheck.then(() => this.#prepare());
     await Promise.all([setupCheck, this.#preparation]);
@@ -147,12 +147,12 @@ export class TestPreparer {
 
   /** Keeps later tests from resetting the broker while this one runs. */
   addRunningTest(test: RunnerTest): void {
-    this.endSetups();
+    this.onTestOrTeardown();
     this.#runningTests.add(test);
   }
 
   /** Notes that a test or a teardown runs, so that the next setup gets a reset. */
-  endSetups(): void {
+  onTestOrTeardown(): void {
     this.#lastSetup = undefined;
   }
 

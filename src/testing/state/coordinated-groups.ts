@@ -224,7 +224,7 @@ export async function waitForOutdatedMembers(
   for (const groupId of new Set(members.map((member) => member.groupId))) {
     printWarning(
       `ottla: the group ${JSON.stringify(groupId)} has not found its new coordinator, and may ` +
-        'repeat records. Let a failover test start its own service, and wait for its output.',
+        'repeat records. Let a test that moves or kills it start its own service.',
     );
   }
 }

@@ -44,6 +44,7 @@ export class SetupWrites {
   startFile(): void {
     this.#topicsBySuite.clear();
     this.#seedsBySuite.clear();
+    this.#warnedTopics.clear();
     this.#suite = OUTERMOST_SUITE;
   }
 

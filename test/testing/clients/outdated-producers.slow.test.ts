@@ -135,6 +135,16 @@ test.each([7, 12])('a transaction with version %i of Produce commits', async (ve
 });
 
 describe('a fault', () => {
+  test.each([{ loseResponse: true }, { truncateResponse: true }] as const)(
+    '%j comes after the write of KafkaJS has taken effect',
+    async (effect) => {
+      const { broker, moved, unmoved, send } = await startAfterReset();
+      await broker.inject({ api: 'Produce', ...effect, times: 1 });
+      await expect(send([moved, unmoved], KAFKAJS)).rejects.toMatchObject({ failure: 'closed' });
+      expect(await contents(broker)).toEqual(['0:v', '0:v']);
+    },
+  );
+
   test('hits the write once, and the retry of an idempotent producer adds no copy', async () => {
     const { broker, moved, send } = await startAfterReset();
     const fault = await broker.inject({ api: 'Produce', loseResponse: true, times: 1 });
@@ -158,6 +168,14 @@ describe('a fault', () => {
     expect(await send([unmoved], KAFKAJS)).toEqual(['NOT_ENOUGH_REPLICAS']);
     expect(await send([moved, unmoved], KAFKAJS)).toEqual([NOT_LEADER, NOT_LEADER]);
     expect(await send([moved])).toEqual(['NONE']);
+  });
+
+  test('that is over spares other producers once KafkaJS has refreshed its metadata', async () => {
+    const { broker, moved, unmoved, send } = await startAfterReset();
+    await broker.inject({ api: 'Produce', error: 'NOT_ENOUGH_REPLICAS', times: 1 });
+    await send([unmoved], KAFKAJS);
+    await clientOf(broker).fetchMetadata(['t']);
+    expect(await send([moved], KAFKAJS)).toEqual(['NONE']);
   });
 
   test('that causes no retry for its topic lets a write of KafkaJS pass', async () => {

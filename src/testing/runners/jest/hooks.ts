@@ -39,7 +39,7 @@ beforeEach(() => {
 }, RESET_TIMEOUT_MS);
 afterEach(async () => {
   // After a failed setup, Jest skips `beforeEach`, but still runs the user's `afterEach`.
-  preparer.endSetups();
+  preparer.onTestOrTeardown();
   const test = sequentialTest;
   sequentialTest = undefined;
   if (test !== undefined) await checks.afterEach(test);
@@ -68,7 +68,8 @@ function addHooks(node: JestSuite | JestTest): void {
   if (userHook !== undefined) node.hooks.unshift({ ...userHook, fn, timeout: RESET_TIMEOUT_MS });
   // Jest also runs the teardown of a suite that has only `test.todo`.
   const teardown = node.hooks.find(({ type }) => type === 'afterAll');
-  if (teardown !== undefined) node.hooks.unshift({ ...teardown, fn: () => preparer.endSetups() });
+  if (teardown !== undefined)
+    node.hooks.unshift({ ...teardown, fn: () => preparer.onTestOrTeardown() });
   for (const child of node.children) addHooks(child);
 }
 

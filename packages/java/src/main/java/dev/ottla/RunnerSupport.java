@@ -49,7 +49,7 @@ public final class RunnerSupport {
         var suites = listSuites(testClass);
         var outerSuites = suites.subList(1, suites.size());
         broker.checkSetup(outerSuites);
-        // Any other class has ended, so its teardown has run, even if none of its tests has started.
+        // If the last setup is not an outer one, its class has ended, and its teardown may have run.
         if (!outerSuites.contains(broker.lastSetup)) TestLifecycle.beforeTest(broker, true);
         startSetup(broker, testClass);
     }
