@@ -48,7 +48,7 @@ export class LiveClients implements Stage {
    * are kept here because such a member may rejoin with a new id. Each reset sets this field.
    */
   reconnectingTopicsAtReset: ReadonlyMap<string, ReadonlySet<string>> = new Map();
-  /** Whether this test file has taken a snapshot, so that the start offset of a log can decrease. */
+  /** Whether this test file has taken a snapshot, so that start offsets of logs can decrease. */
   hasSnapshot = false;
   /** Runs before each request to join a group. `state/coordinated-groups.ts` sets it. */
   onJoin: ((groupId: string) => void) | undefined;

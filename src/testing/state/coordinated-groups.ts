@@ -223,8 +223,10 @@ export async function waitForOutdatedMembers(
   for (const member of members) lastNodeByMember.delete(toMemberKey(member));
   for (const groupId of new Set(members.map((member) => member.groupId))) {
     printWarning(
-      `ottla: the group ${JSON.stringify(groupId)} has not found its new coordinator, and may ` +
-        'repeat records. Let a test that moves or kills it start its own service.',
+      (language) =>
+        `ottla: the group ${JSON.stringify(groupId)} has not found its new coordinator, and may ` +
+        `repeat records. End a failover test with ${language.formatName('waitForIdle')}(), and ` +
+        'give that wait a minute.',
     );
   }
 }

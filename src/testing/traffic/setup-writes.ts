@@ -83,8 +83,9 @@ export class SetupWrites {
       this.#warnedTopics.add(name);
       printWarning(
         `ottla: A setup reads ${name}, but a reset has removed the messages that an earlier ` +
-          'setup wrote to it. If the reading setup needs them, write them there. Or take a ' +
-          'snapshot() at the end of the earlier setup, and restore() it at the start of this one.',
+          'setup wrote to it. If the reading setup needs them, write them there with your own ' +
+          'client. Or take a snapshot() at the end of the earlier setup, and restore() it at the ' +
+          'start of this one.',
       );
     }
   }
