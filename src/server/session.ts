@@ -132,6 +132,11 @@ export class Session implements AclClient {
     return false;
   }
 
+  /** KafkaJS reports no name. It sends version 2 of ApiVersions, but not on every connection. */
+  get mayBeKafkaJs(): boolean {
+    return (this.apiVersionsVersion ?? 2) === 2;
+  }
+
   /** Records why the node rejects this client. */
   reportRejection(rejection: ClientRejection): void {
     this.observer?.onRejected(this, rejection);

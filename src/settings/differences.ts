@@ -254,7 +254,7 @@ export const PERMANENT_DIFFERENCES = {
       'Java client has only looked up counts as read. In `restore()`, members are told to ' +
       'rejoin, and so is Kafka Streams in `reset()`. After a reset has moved a leader back, ' +
       'the other nodes accept writes for that partition until its leader changes again. Such a ' +
-      'Produce fails as a whole if the leader is down, or if a fault could make KafkaJS write ' +
+      'Produce fails as a whole if the leader is stopped, or if a fault could make KafkaJS write ' +
       'its records twice. After a `snapshot()`, Fetch reports -1 instead of a log start ' +
       'offset above 0. A reset also waits until members that may be KafkaJS have found a ' +
       'coordinator that has moved.',

@@ -291,11 +291,18 @@ def pytest_fixture_setup(
     running.end_setup()
 
 
+def _reset_before_next_setup(config: pytest.Config) -> None:
+    """Any test or teardown counts, because all code can reach the broker through its variables."""
+    if _RUNNING in config.stash:
+        config.stash[_RUNNING].needs_reset_before_setup = True
+
+
+def pytest_runtest_teardown(item: pytest.Item) -> None:
+    _reset_before_next_setup(item.config)
+
+
 def pytest_fixture_post_finalizer(request: pytest.FixtureRequest) -> None:
-    """Runs after each teardown. Every test has an autouse fixture, so it runs after tests too."""
-    # Even code that does not request our fixtures can reach the broker through its variables.
-    if _RUNNING in request.config.stash:
-        request.config.stash[_RUNNING].needs_reset_before_setup = True
+    _reset_before_next_setup(request.config)
 
 
 @pytest.hookimpl(trylast=True)

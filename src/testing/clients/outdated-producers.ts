@@ -9,12 +9,14 @@ import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
 import type { Produce } from '../../protocol/apis/produce';
 import { Errors, isRetriable } from '../../protocol/errors';
+import { CloseConnection } from '../../server/close-connection';
 import type { Services } from '../../server/services';
 import { resolveTopicName } from '../../tools/observer/request-names';
 import type { TestCluster } from '../cluster';
 import type { Fault } from '../helpers/types';
 import { toPartitionKey } from '../state/broker-time';
 import { FAILING_EFFECTS } from '../traffic/active-fault';
+import { copyBuffers } from '../traffic/faulty-responses';
 import { matchesFilter } from '../traffic/journal';
 import type { ClientRequest, FaultStatus, Stage } from '../traffic/traffic';
 
@@ -45,10 +47,11 @@ export class OutdatedProducers implements Stage {
     );
     if (leaderIds.every((nodeId) => nodeId === services.nodeId)) return next();
 
-    const isLeaderDown = leaderIds.some((nodeId) => this.cluster.node(nodeId).state !== 'running');
+    const leaders = leaderIds.map((nodeId) => this.cluster.node(nodeId));
+    const isLeaderStopped = leaders.some(({ state }) => state === 'stopped');
     // With acks=0, there is no response, so the handler closes the connection.
-    if (isLeaderDown && body.acks === 0) return next();
-    if (isLeaderDown || (body.acks !== 0 && this.#mayKafkaJsResend(call, leaderIds))) {
+    if (isLeaderStopped && body.acks === 0) return next();
+    if (isLeaderStopped || (body.acks !== 0 && this.#mayKafkaJsResend(call, leaderIds))) {
       // The producer must find the leader itself, and only its retry may use up a fault.
       const errorCode = Errors.NOT_LEADER_OR_FOLLOWER;
       return request.handler.api.errorResponse(body, errorCode, request.apiVersion);
@@ -60,9 +63,10 @@ export class OutdatedProducers implements Stage {
       // Only this node's observer knows the connection.
       return leader && Object.create(leader.services, { observer: { value: services.observer } });
     };
-    const result = next(
-      Object.create(services, { findLeaderServices: { value: findLeaderServices } }),
-    );
+    const pausedLeader = leaders.find(({ state }) => state === 'paused')?.broker;
+    const result = pausedLeader
+      ? waitForResume(call, pausedLeader.services).then(() => this.handle(call, next))
+      : next(Object.create(services, { findLeaderServices: { value: findLeaderServices } }));
     if (!types.isPromise(result)) return result;
     connection.redirectedWrites.add(call);
     return result.finally(() => connection.redirectedWrites.delete(call));
@@ -85,7 +89,7 @@ export class OutdatedProducers implements Stage {
   #mayKafkaJsResend({ request, entry, traffic }: ClientRequest, leaderIds: NodeId[]): boolean {
     // A request passes this stage again after the faults, and is then already accepted.
     const isAccepted = entry.leaderIds !== undefined;
-    if (isAccepted || request.session.clientSoftwareName !== 'unknown') return false;
+    if (isAccepted || !request.session.mayBeKafkaJs) return false;
 
     const faults = traffic
       .listFaults()
@@ -96,6 +100,14 @@ export class OutdatedProducers implements Stage {
       hitsNextMatch(status) && matchesFilter(acceptedEntry, status.fault);
     return faults.length > 0 && !faults.some(hitsThisRequest);
   }
+}
+
+/** Rejects with CloseConnection if the connection has closed during the pause. */
+async function waitForResume({ request, traffic }: ClientRequest, leader: Services): Promise<void> {
+  copyBuffers(request.body);
+  // The timers of a paused node fire when it resumes.
+  await leader.clock.sleep(0);
+  if (!traffic.connections.has(request.session)) throw new CloseConnection('its client is gone');
 }
 
 function hitsNextMatch({ fault, hits, isOver }: FaultStatus): boolean {

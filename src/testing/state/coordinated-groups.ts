@@ -211,7 +211,7 @@ export async function waitForOutdatedMembers(
   };
   const listOutdated = () =>
     listCoordinatedGroups(nodes, cluster)
-      .filter((group) => group.isKafkaJs || hasNamelessClient(group, cluster))
+      .filter((group) => group.isKafkaJs || mayHaveKafkaJs(group, cluster))
       .flatMap(({ groupId, runningMemberIds }) =>
         runningMemberIds.map((memberId) => ({ groupId, memberId })),
       )
@@ -232,14 +232,14 @@ export async function waitForOutdatedMembers(
 }
 
 /**
- * Whether a member's client is connected, and reports its software on no connection (KIP-511).
- * Nothing else shows a KafkaJS consumer that has its own assigner.
+ * Whether a member's client is connected, and looks like KafkaJS on all its connections. Nothing
+ * else shows a KafkaJS consumer that has its own assigner.
  */
-function hasNamelessClient({ coordinator, groupId }: CoordinatedGroup, { traffic }: TestCluster) {
+function mayHaveKafkaJs({ coordinator, groupId }: CoordinatedGroup, { traffic }: TestCluster) {
   const members = coordinator.decider.live.classicGroup(groupId)?.members.values() ?? [];
   return [...members].some(({ clientId }) => {
     const sessions = [...traffic.connections.keys()].filter((other) => other.clientId === clientId);
-    return sessions.length > 0 && sessions.every((other) => other.clientSoftwareName === 'unknown');
+    return sessions.length > 0 && sessions.every((other) => other.mayBeKafkaJs);
   });
 }
 

@@ -220,17 +220,41 @@ describe('a fault', () => {
   });
 });
 
-test.each(['pause', 'kill'] as const)(
-  'after %s() of the leader, the whole request fails and hits no fault',
-  async (outage) => {
+test('after a kill of the leader, the whole request fails and hits no fault', async () => {
+  const { broker, moved, unmoved, send } = await startAfterReset();
+  const fault = await broker.inject({ api: 'Produce', latency: 1, optional: true });
+  broker.cluster.node(2).kill();
+  expect(await send([moved, unmoved])).toEqual([NOT_LEADER, NOT_LEADER]);
+  expect(await fault.hits()).toBe(0);
+  await expect(send([moved], { acks: 0 })).rejects.toMatchObject({ failure: 'closed' });
+});
+
+describe('a write that waits for a paused leader', () => {
+  async function startWaitingWrite() {
     const { broker, moved, unmoved, send } = await startAfterReset();
-    const fault = await broker.inject({ api: 'Produce', latency: 1, optional: true });
-    broker.cluster.node(2)[outage]();
-    expect(await send([moved, unmoved])).toEqual([NOT_LEADER, NOT_LEADER]);
-    expect(await fault.hits()).toBe(0);
-    await expect(send([moved], { acks: 0 })).rejects.toMatchObject({ failure: 'closed' });
-  },
-);
+    broker.cluster.node(2).pause();
+    const outcome = send([moved, unmoved]).catch((error: unknown) => error);
+    const isOpen = broker.clock.sleep(MOMENT_MS).then(() => 'open');
+    expect(await Promise.race([outcome, isOpen])).toBe('open');
+    return { broker, outcome };
+  }
+
+  test('succeeds when that resumes', async () => {
+    const { broker, outcome } = await startWaitingWrite();
+    broker.cluster.node(2).resume();
+    expect(await outcome).toEqual(['NONE', 'NONE']);
+    expect(await contents(broker)).toEqual(['0:v', '0:v']);
+  });
+
+  test.each([1, 2])('loses its connection and has no effect if node %i restarts', async (id) => {
+    const { broker, outcome } = await startWaitingWrite();
+    broker.cluster.node(id).kill();
+    expect(await outcome).toMatchObject({ failure: 'closed' });
+    await broker.cluster.repair();
+    await broker.clock.sleep(MOMENT_MS);
+    expect(await contents(broker)).toEqual([]);
+  });
+});
 
 test('a write that waits for a disconnected leader is pending, and fails when that has lost its role', async () => {
   const { broker, moved, send } = await startAfterReset();

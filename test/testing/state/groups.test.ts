@@ -3,6 +3,7 @@
 import { OFFSETS_TOPIC } from '../../../src/base/ids';
 import { after } from '../../../src/base/times';
 import {
+  ApiVersions,
   ConsumerGroupHeartbeat,
   Heartbeat,
   JoinGroup,
@@ -166,6 +167,15 @@ test.each([
     await resetting.done;
   },
 );
+
+test('a reset does not wait for aiokafka, whose event loop a reset in pytest blocks', async () => {
+  const broker = await startTwoNodes();
+  const { channel } = await classicMemberOf(broker, 'roundrobin');
+  await channel.request(ApiVersions, 0, {});
+  await broker.moveCoordinator({ group: 'g' });
+  await broker.reset();
+  expect(broker.warnings).toEqual([]);
+});
 
 test('a reset does not wait for a client without a software name that has exited during an outage', async () => {
   const broker = await startTwoNodes();

@@ -104,7 +104,7 @@ const NO_ERRORS: TopicCreationErrors = new Map();
  * kafka-go, also sends version 6, but after ApiVersions 0. See docs/decisions/new-topics.md.
  */
 const isLikeKafkaJs = ({ apiVersion, session }: RequestContext): boolean =>
-  apiVersion === 6 && (session.apiVersionsVersion ?? 2) === 2;
+  apiVersion === 6 && session.mayBeKafkaJs;
 
 const mayCreate = (name: string, session: Session): boolean =>
   session.isAllowedSilently('create', CLUSTER) ||

@@ -79,3 +79,21 @@ class TestAfterATeardownWithoutATest:
 
     def test_fixture_finds_nothing_passes(self, values, kafka):
         assert values == []
+
+
+@pytest.fixture(scope="session")
+def session_seed(kafka_session):
+    send(kafka_session, "probe", "seed")
+
+
+@pytest.fixture(scope="session")
+def missing_server(session_seed):
+    pytest.skip()
+
+
+def test_without_any_teardown_is_skipped(missing_server, kafka):
+    pass
+
+
+class TestAfterTheSetupsOfASkippedTest(TestAfterATeardownWithoutATest):
+    pass
