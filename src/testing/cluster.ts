@@ -31,6 +31,8 @@ export interface TestCluster {
   readonly leftoverTopics: LeftoverTopics;
   /** By `toPartitionKey`, the order of the replicas before the first `moveLeader()`. */
   readonly replicasBeforeMove: Map<string, readonly NodeId[]>;
+  /** By `toPartitionKey`, the node from which a reset has last moved the leadership back. */
+  readonly formerLeaders: Map<string, NodeId>;
   /** The metadata at startup, with the topics of the option `topics`. */
   readonly initialMetadata: SavedMetadata;
   /** All nodes, whether they are running or not. */

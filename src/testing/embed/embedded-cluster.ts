@@ -63,6 +63,7 @@ export class EmbeddedCluster implements TestCluster {
   readonly clients: LiveClients;
   readonly leftoverTopics = new LeftoverTopics(() => this.runningBrokers);
   readonly replicasBeforeMove = new BoundedMap<string, readonly NodeId[]>(MAX_MOVED_PARTITIONS);
+  readonly formerLeaders = new BoundedMap<string, NodeId>(MAX_MOVED_PARTITIONS);
   // The control server and the helpers set these two hooks, as they are created later.
   callControlMethod: TestCluster['callControlMethod'];
   afterRestart: TestCluster['afterRestart'];

@@ -118,7 +118,7 @@ export class LeaderMoves {
     return waitFor(move, async () => {
       const state = this.#getMovableState(topicPartition, move);
       const { leader, replicas } = state;
-      targetId ??= this.#chooseTarget(state);
+      targetId ??= this.#chooseTarget(topicPartition, state);
       if (targetId === undefined) {
         throw new NotReadyError(`${name} has no other running in-sync replica`);
       }
@@ -176,9 +176,15 @@ export class LeaderMoves {
     return state;
   }
 
-  #chooseTarget(state: PartitionState): NodeId | undefined {
+  #chooseTarget({ topic, partition }: TopicPartition, state: PartitionState): NodeId | undefined {
     if (this.nodes.isSingle) return state.replicas[0];
-    return state.replicas.find((nodeId) => nodeId !== state.leader && this.#canLead(nodeId, state));
+    const candidates = state.replicas.filter(
+      (nodeId) => nodeId !== state.leader && this.#canLead(nodeId, state),
+    );
+    // A producer may still write to the former leader, and would not notice a move to it.
+    const key = toPartitionKey({ topicId: this.nodes.getTopic(topic).id, partition });
+    const formerLeader = this.cluster.formerLeaders.get(key);
+    return candidates.find((nodeId) => nodeId !== formerLeader) ?? candidates[0];
   }
 
   #canLead(nodeId: NodeId, { isr }: PartitionState): boolean {

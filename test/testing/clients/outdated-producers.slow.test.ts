@@ -92,6 +92,17 @@ test('a producer may miss several resets, and the moves of the tests between the
   expect(await send([moved])).toEqual(['NONE']);
 });
 
+test('a producer notices each moveLeader() without a target, also after a reset', async () => {
+  const { broker, moved } = await startAfterReset();
+  let knownLeader = 1;
+  for (const _ of [1, 2, 3]) {
+    const newLeader = await broker.moveLeader('t', moved);
+    expect([knownLeader, 2]).not.toContain(newLeader);
+    knownLeader = newLeader;
+    await broker.reset();
+  }
+});
+
 test('the former leader also accepts writes after a restore', async () => {
   const { broker, moved, send } = await startAfterReset();
   const snapshot = await broker.snapshot();

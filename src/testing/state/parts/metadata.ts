@@ -141,7 +141,8 @@ export class MetadataPart implements StatePart<SavedMetadata> {
     if (movedPartitions.length === 0) return;
     await this.nodes.waitUntilReady(() => this.#tryToRestoreLeaders(saved));
 
-    for (const { topic, index, key } of movedPartitions) {
+    for (const { topic, index, key, leader } of movedPartitions) {
+      this.cluster.formerLeaders.set(key, leader);
       const partition = this.nodes.image.topicById(topic.id)?.partitions.get(index);
       if (partition) this.#outdatedProducers.leaderEpochs.set(key, partition.leaderEpoch);
     }
@@ -177,7 +178,7 @@ export class MetadataPart implements StatePart<SavedMetadata> {
         const hasSameNodes = formatReplicas(savedOrder) === formatReplicas(current.replicas);
         const replicas = hasSameNodes ? savedOrder : current.replicas;
         const hasMoved = current.leader !== replicas[0] || !isSame(current.replicas, replicas);
-        if (hasMoved) yield { topic, index, key, replicas };
+        if (hasMoved) yield { topic, index, key, replicas, leader: current.leader };
       }
     }
   }
