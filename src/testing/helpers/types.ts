@@ -472,7 +472,7 @@ export interface RequestFilter {
 export interface JournalEntry {
   /** When it arrived, in milliseconds since 1970. */
   readonly timestamp: number;
-  /** The id of the broker that received it, even if that passed it on as a former leader. */
+  /** The id of the broker that received it, or to which a former leader passed it. */
   readonly node: number;
   /** Kafka's name of the request, such as `Produce`. */
   readonly api: ApiName;

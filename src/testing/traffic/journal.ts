@@ -89,8 +89,9 @@ export class Journal {
     return this.#entries
       .slice(this.#startIndex)
       .filter((entry) => matchesFilter(entry, filter))
-      .map(({ leaderIds: _, ...entry }) => ({
+      .map(({ leaderIds, ...entry }) => ({
         ...entry,
+        node: filter.node ?? leaderIds?.[0] ?? entry.node,
         topics: [...entry.topics],
         groups: [...entry.groups],
       }));

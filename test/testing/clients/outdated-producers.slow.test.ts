@@ -217,7 +217,9 @@ describe('a fault', () => {
     expect(await Promise.all(faults.map((fault) => fault.hits()))).toEqual([1, 2, 0]);
     const requests = await Promise.all(filters.map((filter) => broker.requests(filter)));
     expect(requests.map(({ length }) => length)).toEqual([1, 2, 0]);
-    expect(requests[1]?.[0]).not.toHaveProperty('leaderIds');
+    const [first] = await broker.requests({ api: 'Produce' });
+    expect(first?.node).toBe(2);
+    expect(first).not.toHaveProperty('leaderIds');
   });
 
   test('that holds the requests of the leader holds the write until its removal', async () => {
