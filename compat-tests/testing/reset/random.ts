@@ -3,21 +3,13 @@
  * environment variable SEED chooses other sequences. test/testing/state/ has the same test for
  * kafkajs.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { startBroker, startCluster } from '../../../src';
 import { runRandomResets } from '../../../test/support/random-resets';
-import { temporaryDir } from '../../support/ottla';
 import type { OwnBrokersSuite } from '../../support/suite';
-import { type ConsumerOptions, Host, type Library, missingLibrary } from '../services/host';
+import { type ConsumerOptions, type Library, missingLibrary } from '../services/host';
+import { RDKAFKA, RDKAFKA_CLASSIC, withRecorder } from './recorder';
 
 const STEPS = 20;
-const RDKAFKA = {
-  'auto.commit.interval.ms': 50,
-  // By default, a commit may come before the handler has run.
-  'enable.auto.offset.store': false,
-};
-const RDKAFKA_CLASSIC = { ...RDKAFKA, 'heartbeat.interval.ms': 100 };
 
 interface Variant extends Partial<ConsumerOptions> {
   readonly name: string;
@@ -57,30 +49,19 @@ const CLIENTS: readonly { library: Library; variants: readonly Variant[] }[] = [
   },
 ];
 
-async function check(
+function check(
   start: typeof startBroker | typeof startCluster,
   library: Library,
   variant: Variant,
 ): Promise<void> {
-  const dir = temporaryDir();
-  const path = join(dir.path, 'seen');
-  writeFileSync(path, '');
   // Resets and restores must also be correct while the consumer has a backlog.
-  const [target, host] = await Promise.all([start({ resetQuietPeriod: 0 }), Host.start(library)]);
-  // The topic is not in the option `topics`, so only its consumer keeps it from being deleted.
-  await target.createTopics([{ topic: 't', partitions: 2 }]);
-  const servers = target.bootstrapServers;
-  host.run('recorder', { ...variant, servers, group: 'g', topics: ['t'], path });
-  try {
-    const seen = () => readFileSync(path, 'utf8').split('\n');
+  return withRecorder(start({ resetQuietPeriod: 0 }), library, async (target, recorder) => {
+    // The topic is not in the option `topics`, so only its consumer keeps it from being deleted.
+    await target.createTopics([{ topic: 't', partitions: 2 }]);
+    recorder.start(variant);
+    const seen = () => recorder.read().split('\n');
     await runRandomResets(target, { seen }, `${process.env.SEED ?? 1} ${variant.name}`, STEPS);
-  } catch (error) {
-    throw new Error(`${error}\nThe service printed:\n${host.tail}`, { cause: error });
-  } finally {
-    await host.kill();
-    await target.stop();
-    dir.end();
-  }
+  });
 }
 
 export const suites: OwnBrokersSuite[] = CLIENTS.flatMap(({ library, variants }) =>

@@ -1,4 +1,4 @@
-/** Appends each value to a file, with @platformatic/kafka. See reset/random.ts. */
+/** Appends each value to a file, with @platformatic/kafka. See reset/recorder.ts. */
 import { appendFileSync } from 'node:fs';
 import { openPlatformaticStream } from './clients.mjs';
 

@@ -1,4 +1,4 @@
-"""Appends each value to a file, and then stores its offset. See reset/random.ts."""
+"""Appends each value to a file, and then stores its offset. See reset/recorder.ts."""
 from clients import consume
 
 
