@@ -209,13 +209,14 @@ export async function waitForOutdatedMembers(
     const node = nodes.brokers.find((broker) => broker.nodeId === nodeId);
     return node !== undefined && findCoordinators([node], member.groupId).length === 0;
   };
-  const listOutdated = () =>
-    listCoordinatedGroups(nodes, cluster)
-      .filter((group) => group.isKafkaJs || mayHaveKafkaJs(group, cluster))
-      .flatMap(({ groupId, runningMemberIds }) =>
-        runningMemberIds.map((memberId) => ({ groupId, memberId })),
-      )
-      .filter(isOutdated);
+  const listOutdatedOf = (group: CoordinatedGroup): MemberIds[] => {
+    const { groupId, runningMemberIds } = group;
+    const members = runningMemberIds.map((memberId) => ({ groupId, memberId })).filter(isOutdated);
+    // Most resets follow no move, and need not search the connections.
+    if (members.length === 0) return [];
+    return group.isKafkaJs || mayHaveKafkaJsMember(group, cluster) ? members : [];
+  };
+  const listOutdated = () => listCoordinatedGroups(nodes, cluster).flatMap(listOutdatedOf);
 
   await pollUntil(cluster.platform.clock, () => listOutdated().length === 0, COORDINATOR_WAIT);
   const members = listOutdated();
@@ -235,7 +236,10 @@ export async function waitForOutdatedMembers(
  * Whether a member's client is connected, and looks like KafkaJS on all its connections. Nothing
  * else shows a KafkaJS consumer that has its own assigner.
  */
-function mayHaveKafkaJs({ coordinator, groupId }: CoordinatedGroup, { traffic }: TestCluster) {
+function mayHaveKafkaJsMember(
+  { coordinator, groupId }: CoordinatedGroup,
+  { traffic }: TestCluster,
+): boolean {
   const members = coordinator.decider.live.classicGroup(groupId)?.members.values() ?? [];
   return [...members].some(({ clientId }) => {
     const sessions = [...traffic.connections.keys()].filter((other) => other.clientId === clientId);
