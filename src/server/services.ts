@@ -52,7 +52,7 @@ export interface Services {
   readonly counters: Counters;
   readonly observer: ClientObserver | undefined;
   readonly interceptor?: AppendInterceptor | undefined;
-  /** Lets test helpers make a Produce write to another node's replica. Use `servicesToAppend`. */
+  /** Lets test helpers make a Produce write to another node. Use `resolveLeaderServices`. */
   readonly findLeaderServices?: (topic: string, index: number) => Services | undefined;
   /** The bytes of responses that wait in memory until their clients read them. */
   unsentBytes(): number;

@@ -291,18 +291,18 @@ def pytest_fixture_setup(
     running.end_setup()
 
 
-def _reset_before_next_setup(config: pytest.Config) -> None:
+def _require_reset_before_setup(config: pytest.Config) -> None:
     """Any test or teardown counts, because all code can reach the broker through its variables."""
     if _RUNNING in config.stash:
         config.stash[_RUNNING].needs_reset_before_setup = True
 
 
 def pytest_runtest_teardown(item: pytest.Item) -> None:
-    _reset_before_next_setup(item.config)
+    _require_reset_before_setup(item.config)
 
 
 def pytest_fixture_post_finalizer(request: pytest.FixtureRequest) -> None:
-    _reset_before_next_setup(request.config)
+    _require_reset_before_setup(request.config)
 
 
 @pytest.hookimpl(trylast=True)

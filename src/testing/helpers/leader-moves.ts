@@ -146,8 +146,7 @@ export class LeaderMoves {
   ): Promise<void> {
     // The election puts the target first in the list of replicas, and a reset has to undo that.
     const { replicasBeforeMove } = this.cluster;
-    const { topic, partition } = topicPartition;
-    const key = toPartitionKey({ topicId: this.nodes.getTopic(topic).id, partition });
+    const key = this.#toPartitionKey(topicPartition);
     if (!replicasBeforeMove.has(key)) replicasBeforeMove.set(key, replicas);
 
     await this.nodes.attempt((client) =>
@@ -176,15 +175,18 @@ export class LeaderMoves {
     return state;
   }
 
-  #chooseTarget({ topic, partition }: TopicPartition, state: PartitionState): NodeId | undefined {
+  #chooseTarget(topicPartition: TopicPartition, state: PartitionState): NodeId | undefined {
     if (this.nodes.isSingle) return state.replicas[0];
     const candidates = state.replicas.filter(
       (nodeId) => nodeId !== state.leader && this.#canLead(nodeId, state),
     );
     // A producer may still write to the former leader, and would not notice a move to it.
-    const key = toPartitionKey({ topicId: this.nodes.getTopic(topic).id, partition });
-    const formerLeader = this.cluster.formerLeaders.get(key);
+    const formerLeader = this.cluster.formerLeaders.get(this.#toPartitionKey(topicPartition));
     return candidates.find((nodeId) => nodeId !== formerLeader) ?? candidates[0];
+  }
+
+  #toPartitionKey({ topic, partition }: TopicPartition): string {
+    return toPartitionKey({ topicId: this.nodes.getTopic(topic).id, partition });
   }
 
   #canLead(nodeId: NodeId, { isr }: PartitionState): boolean {

@@ -55,6 +55,7 @@ export class SetupWrites {
     this.onWritten(topic);
   }
 
+  /** Notes a write of any client, or a call of `produce()` in a setup. */
   onWritten(topic: string): void {
     this.#emptiedTopics.delete(topic);
     if (this.#suite !== undefined && topic !== SCHEMAS_TOPIC) {

@@ -71,12 +71,14 @@ class RunnerBroker:
 
     def prepare_setup(self, outer_suites: Iterable[str], may_reset: bool) -> None:
         """Removes what tests and teardowns have left, unless a running test requests the setup."""
+        if not self._resets:
+            return
         # pytest cannot handle an error here. The test repeats the check, and reports it.
         with suppress(FailedError):
-            if self._resets and may_reset and self.needs_reset_before_setup and not self.is_in_test:
+            if may_reset and self.needs_reset_before_setup and not self.is_in_test:
                 self.start_test(outer_suites, "each test")
                 self.needs_reset_before_setup = False
-            elif self._resets:
+            else:
                 # This tells the broker whose messages the setup may miss.
                 self.broker._call("checkSetup", suites=list(outer_suites), hook="each test")
 

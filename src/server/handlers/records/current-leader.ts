@@ -21,7 +21,7 @@ export function currentLeader(services: Services, topic: string, index: number):
 }
 
 /** Returns the services of the node whose replica gets the records of a Produce. */
-export function servicesToAppend(services: Services, topic: string, index: number): Services {
+export function resolveLeaderServices(services: Services, topic: string, index: number): Services {
   return services.findLeaderServices?.(topic, index) ?? services;
 }
 

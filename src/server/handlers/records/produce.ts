@@ -39,7 +39,7 @@ import {
   type Verifications,
   verifyTransaction,
 } from '../transactions/transaction-verification';
-import { currentLeader, NodeEndpoints, servicesToAppend } from './current-leader';
+import { currentLeader, NodeEndpoints, resolveLeaderServices } from './current-leader';
 import { MemoryCheck } from './memory-check';
 
 type Request = RequestOf<typeof Produce>;
@@ -194,7 +194,7 @@ class AppendResult {
     if (errorCode === undefined) return false;
     if (errorCode === Errors.NONE) return true;
     // A partition that was removed is offline, so it reports an error.
-    const { replicas } = servicesToAppend(services, partition.topic, partition.index);
+    const { replicas } = resolveLeaderServices(services, partition.topic, partition.index);
     this.#errorCode = replicas.errorAfterWait(partition, errorCode);
     return true;
   }
@@ -219,7 +219,7 @@ function append(
 ): AppendResult | Promise<AppendResult> {
   if (topic === undefined) return failed('', index, Errors.UNKNOWN_TOPIC_ID);
   if (!isAllowed) return failed(topic, index, Errors.TOPIC_AUTHORIZATION_FAILED);
-  const services = servicesToAppend(requestServices, topic, index);
+  const services = resolveLeaderServices(requestServices, topic, index);
   const { replicas } = services;
   const partition = replicas.get(topic, index);
   const missing =

@@ -9,7 +9,7 @@ import { ApiError, type ErrorCode, Errors, errorName } from '../../../protocol/e
 import * as batch from '../../../protocol/records/batch';
 import type { VerificationGuard } from '../../../storage/log/log';
 import type { Services } from '../../services';
-import { servicesToAppend } from '../records/current-leader';
+import { resolveLeaderServices } from '../records/current-leader';
 
 /** What a client supports, according to the version of its request. */
 export type TransactionSupport =
@@ -145,7 +145,7 @@ class Verifier {
     partition: index,
     baseSequence,
   }: TransactionalRecords): VerificationGuard | 'open' | ErrorCode {
-    const { replicas } = servicesToAppend(this.#services, topic, index);
+    const { replicas } = resolveLeaderServices(this.#services, topic, index);
     const partition = replicas.get(topic, index);
     if (partition === undefined) return replicas.missingPartitionError(topic, index) as ErrorCode;
     const guard = partition.beginVerification({
