@@ -15,6 +15,13 @@ import type { BrokerTime } from './state/broker-time';
 import type { Traffic } from './traffic/traffic';
 import type { ClusterNode } from './types';
 
+/** The election of a partition's preferred leader during a reset. */
+export interface ResetElection {
+  readonly formerLeader: NodeId;
+  /** The leader epoch that the election has begun. */
+  readonly leaderEpoch: number;
+}
+
 /** The nodes in this process, and the state that they share. A single broker is a cluster too. */
 export interface TestCluster {
   /** The real platform, which no kill, pause or `advanceTime` affects. */
@@ -31,8 +38,8 @@ export interface TestCluster {
   readonly leftoverTopics: LeftoverTopics;
   /** By `toPartitionKey`, the order of the replicas before the first `moveLeader()`. */
   readonly replicasBeforeMove: Map<string, readonly NodeId[]>;
-  /** By `toPartitionKey`, the node from which a reset has last moved the leadership back. */
-  readonly formerLeaders: Map<string, NodeId>;
+  /** By `toPartitionKey`, the last election with which a reset has moved the leadership back. */
+  readonly resetElections: Map<string, ResetElection>;
   /** The metadata at startup, with the topics of the option `topics`. */
   readonly initialMetadata: SavedMetadata;
   /** All nodes, whether they are running or not. */

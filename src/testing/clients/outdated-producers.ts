@@ -3,7 +3,6 @@
  * test ran alone, they would get no error, and KafkaJS loses or repeats messages after one.
  */
 import { types } from 'node:util';
-import { BoundedMap } from '../../base/bounded-map';
 import type { NodeId } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
@@ -20,12 +19,8 @@ import { copyBuffers } from '../traffic/faulty-responses';
 import { matchesFilter } from '../traffic/journal';
 import type { ClientRequest, FaultStatus, Stage } from '../traffic/traffic';
 
-const MAX_MOVED_PARTITIONS = 10_000;
-
 export class OutdatedProducers implements Stage {
   readonly type = 'outdated';
-  /** The leader epochs that resets have begun, by `toPartitionKey`. */
-  readonly leaderEpochs = new BoundedMap<string, number>(MAX_MOVED_PARTITIONS);
   /** The faults that were over at the last Metadata request. The `send()` that they hit is past. */
   #pastFaultIds: readonly number[] = [];
 
@@ -77,8 +72,9 @@ export class OutdatedProducers implements Stage {
     const topic = image.topicByName(name);
     const partition = topic?.partitions.get(index);
     if (topic === undefined || partition === undefined) return undefined;
-    const epoch = this.leaderEpochs.get(toPartitionKey({ topicId: topic.id, partition: index }));
-    return partition.leaderEpoch === epoch ? partition.leader : undefined;
+    const key = toPartitionKey({ topicId: topic.id, partition: index });
+    const election = this.cluster.resetElections.get(key);
+    return partition.leaderEpoch === election?.leaderEpoch ? partition.leader : undefined;
   }
 
   /**

@@ -25,7 +25,7 @@ import type { Send } from '../../tools/schemas/client';
 import { ClusterView } from '../clients/cluster-view';
 import { LeftoverTopics } from '../clients/leftover-topics';
 import { LiveClients } from '../clients/live-clients';
-import type { SavedMetadata, TestCluster } from '../cluster';
+import type { ResetElection, SavedMetadata, TestCluster } from '../cluster';
 import { BrokerTime } from '../state/broker-time';
 import { Traffic } from '../traffic/traffic';
 import { ClusterMemory } from './cluster-memory';
@@ -63,7 +63,7 @@ export class EmbeddedCluster implements TestCluster {
   readonly clients: LiveClients;
   readonly leftoverTopics = new LeftoverTopics(() => this.runningBrokers);
   readonly replicasBeforeMove = new BoundedMap<string, readonly NodeId[]>(MAX_MOVED_PARTITIONS);
-  readonly formerLeaders = new BoundedMap<string, NodeId>(MAX_MOVED_PARTITIONS);
+  readonly resetElections = new BoundedMap<string, ResetElection>(MAX_MOVED_PARTITIONS);
   // The control server and the helpers set these two hooks, as they are created later.
   callControlMethod: TestCluster['callControlMethod'];
   afterRestart: TestCluster['afterRestart'];

@@ -181,8 +181,8 @@ export class LeaderMoves {
       (nodeId) => nodeId !== state.leader && this.#canLead(nodeId, state),
     );
     // A producer may still write to the former leader, and would not notice a move to it.
-    const formerLeader = this.cluster.formerLeaders.get(this.#toPartitionKey(topicPartition));
-    return candidates.find((nodeId) => nodeId !== formerLeader) ?? candidates[0];
+    const election = this.cluster.resetElections.get(this.#toPartitionKey(topicPartition));
+    return candidates.find((nodeId) => nodeId !== election?.formerLeader) ?? candidates[0];
   }
 
   #toPartitionKey({ topic, partition }: TopicPartition): string {

@@ -141,10 +141,10 @@ export class MetadataPart implements StatePart<SavedMetadata> {
     if (movedPartitions.length === 0) return;
     await this.nodes.waitUntilReady(() => this.#tryToRestoreLeaders(saved));
 
-    for (const { topic, index, key, leader } of movedPartitions) {
-      this.cluster.formerLeaders.set(key, leader);
+    for (const { topic, index, key, formerLeader } of movedPartitions) {
       const partition = this.nodes.image.topicById(topic.id)?.partitions.get(index);
-      if (partition) this.#outdatedProducers.leaderEpochs.set(key, partition.leaderEpoch);
+      if (partition === undefined) continue;
+      this.cluster.resetElections.set(key, { formerLeader, leaderEpoch: partition.leaderEpoch });
     }
     this.cluster.traffic.addStage(this.#outdatedProducers);
   }
@@ -178,7 +178,7 @@ export class MetadataPart implements StatePart<SavedMetadata> {
         const hasSameNodes = formatReplicas(savedOrder) === formatReplicas(current.replicas);
         const replicas = hasSameNodes ? savedOrder : current.replicas;
         const hasMoved = current.leader !== replicas[0] || !isSame(current.replicas, replicas);
-        if (hasMoved) yield { topic, index, key, replicas, leader: current.leader };
+        if (hasMoved) yield { topic, index, key, replicas, formerLeader: current.leader };
       }
     }
   }
