@@ -11,15 +11,15 @@ import { clientOf, contents, startTwoNodes } from '../state/simulated-clients';
 const NOT_LEADER = 'NOT_LEADER_OR_FOLLOWER';
 /** Enough for a few round trips, and less than any timeout of the cluster. */
 const MOMENT_MS = 100;
-const KAFKAJS = { isNameless: true };
+const KAFKAJS = { skipsApiVersions: true };
 
 interface SendOptions {
   readonly acks?: number;
   readonly version?: number;
   readonly value?: string;
   readonly batch?: BatchOptions;
-  /** KafkaJS reports no software name. */
-  readonly isNameless?: boolean;
+  /** KafkaJS sends ApiVersions only on some of its connections. */
+  readonly skipsApiVersions?: boolean;
 }
 
 /** Starts three nodes. Node 2 leads the partition `moved` again, and node 1 leads `unmoved`. */
@@ -36,7 +36,7 @@ async function startAfterReset(options: StartClusterOptions = {}) {
     const { acks = -1, version = 7, value = 'v', batch } = sendOptions;
     const records = buildBatch([{ timestamp: broker.clock.wallMs(), key: 'k', value }], batch);
     const channel = await broker.connect();
-    if (!sendOptions.isNameless) await channel.fetchApiVersions();
+    if (!sendOptions.skipsApiVersions) await channel.fetchApiVersions();
     const { responses } = await channel.request(Produce, version, {
       transactionalId: batch?.isTransactional ? 'tx' : null,
       acks,

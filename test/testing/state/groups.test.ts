@@ -127,7 +127,7 @@ test.each(['before', 'during', 'after'])(
   },
 );
 
-test('a reset waits until a member without a software name has found its new coordinator, but only once', async () => {
+test('a reset waits until a member that may be KafkaJS has found its new coordinator, but only once', async () => {
   const broker = await startTwoNodes();
   const { member } = await classicMemberOf(broker, 'own assigner');
   const moveAndReset = async () => {
@@ -155,7 +155,7 @@ test.each([
   ['does not wait', 'range', true],
   ['waits', 'RoundRobinAssigner', false],
 ])(
-  'if another connection of its client id has a software name, a reset %s for a member with the assignor %s',
+  'if another connection of its client id is not from KafkaJS, a reset %s for a member with the assignor %s',
   async (_, assignor, hasEnded) => {
     const broker = await startTwoNodes();
     await (await broker.connect('classic')).fetchApiVersions();
@@ -177,7 +177,7 @@ test('a reset does not wait for aiokafka, whose event loop a reset in pytest blo
   expect(broker.warnings).toEqual([]);
 });
 
-test('a reset does not wait for a client without a software name that has exited during an outage', async () => {
+test('a reset does not wait for a member with another assignor whose client has exited during an outage', async () => {
   const broker = await startTwoNodes();
   await broker.moveCoordinator({ group: 'g', to: 2 });
   await classicMemberOf(broker);

@@ -1,15 +1,14 @@
 /** What a test learns if it creates a topic that a client has kept or has created again. */
-import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { CreateTopics, Fetch, Metadata } from '../../../src/protocol/apis';
 import { PLUMBING } from '../../../src/testing/plumbing';
 import { channelTo, fetchOf } from '../helpers/support';
 import {
   adminOf,
-  atEnd,
   consumerOf,
   LONG_TIMEOUT,
   messages,
   oneBroker,
+  producerOf,
   TARGETS,
   type Target,
 } from './support';
@@ -160,15 +159,8 @@ test('without auto-creation, only a new KafkaJS producer works after its topic i
     ...NO_TOPICS,
     settings: { 'auto.create.topics.enable': false },
   });
-  const kafka = new Kafka({
-    brokers: target.brokers,
-    logLevel: logLevel.NOTHING,
-    retry: { retries: 0 },
-  });
   const connectProducer = async () => {
-    const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
-    atEnd(() => producer.disconnect());
-    await producer.connect();
+    const producer = await producerOf(target, { idempotent: false, retry: { retries: 0 } });
     return (topic: string) => producer.send({ topic, messages: [{ value: 'a' }] });
   };
   const sendShared = await connectProducer();
