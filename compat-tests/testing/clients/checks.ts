@@ -122,7 +122,7 @@ async function withFixture<T>(
   try {
     return await use({ broker, orders: new Orders(broker, dir.path), dir: dir.path, startService });
   } catch (error) {
-    throw new Error(`${error}\nThe host printed:\n${host.tail}`, { cause: error });
+    throw host.wrapError(error);
   } finally {
     await host.kill();
     await broker.stop();

@@ -70,7 +70,7 @@ async function run(library: Library): Promise<void> {
   try {
     await check(cluster);
   } catch (error) {
-    throw new Error(`${error}\nThe service printed:\n${host.tail}`, { cause: error });
+    throw host.wrapError(error);
   } finally {
     await host.kill();
     await cluster.stop();

@@ -42,7 +42,7 @@ export async function withRecorder(
     recorder.clear();
     await use(target, recorder);
   } catch (error) {
-    throw new Error(`${error}\nThe service printed:\n${host.tail}`, { cause: error });
+    throw host.wrapError(error);
   } finally {
     await host.kill();
     await target.stop();

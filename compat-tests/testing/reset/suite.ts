@@ -144,7 +144,7 @@ function suiteOf(
         ok(library !== 'Java' || host.output.length > 0, 'the log of the client was not captured');
         process.stdout.write(`${name}: ${library} (${mode}): ${summary}\n`);
       } catch (error) {
-        throw new Error(`${error}\nThe service printed:\n${host.tail}`, { cause: error });
+        throw host.wrapError(error);
       } finally {
         await host.kill();
         await target.stop();

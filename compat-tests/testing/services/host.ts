@@ -214,6 +214,11 @@ export class Host {
     return this.output.slice(-100).join('\n');
   }
 
+  /** Returns an error whose message also has the end of the output. */
+  wrapError(error: unknown): Error {
+    return new Error(`${error}\nThe host printed:\n${this.tail}`, { cause: error });
+  }
+
   run(name: ServiceName, options: object): Service {
     const id = this.#services.length;
     const service = new Service(this, id);

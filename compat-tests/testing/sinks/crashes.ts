@@ -79,7 +79,7 @@ async function withHost<T>(platform: Platform, use: (host: Host) => Promise<T>):
   try {
     return await use(host);
   } catch (error) {
-    throw new Error(`${error}\nThe host printed:\n${host.tail}`, { cause: error });
+    throw host.wrapError(error);
   } finally {
     await host.kill();
   }
