@@ -69,6 +69,17 @@ test('keeps the results after an interrupt', async () => {
   expect(stop).toMatchObject({ reason: expect.stringMatching(/^SIGINT/), isInterrupt: true });
 });
 
+test('a test in a worker finds SlowBuffer, also if Node.js lacks it', async () => {
+  const remover = join(checkout, 'remove.js');
+  writeFileSync(remover, "delete require('node:buffer').SlowBuffer;");
+  const code = "test('old', () => expect(require('buffer').SlowBuffer.prototype).toBeDefined());";
+  // Jest starts workers only for several files.
+  for (const name of ['old-1.test.js', 'old-2.test.js']) writeFileSync(join(checkout, name), code);
+  const env = { NODE_OPTIONS: `--require=${JSON.stringify(remover)}` };
+  const { results } = await runJest({ ...options, args: ['old-'], env, say: () => undefined });
+  expect(results.map(({ status }) => status)).toEqual(['passed', 'passed']);
+});
+
 test.each([
   [['quick'], undefined],
   [['--config=missing.json'], expect.stringMatching(/^Jest ended too early.*missing.json/s)],

@@ -42,10 +42,12 @@ export async function runJest(options: JestOptions): Promise<JestRun> {
   writeFileSync(log, '');
   const progress = new Progress(options);
   const reporter = `--reporters=${join(__dirname, 'reporter.js')}`;
+  // Jest passes this option of Node.js on to its workers.
+  const preload = `--require=${join(__dirname, 'preload.js')}`;
   // Jest gets a process group of its own, so that workers that hang can be killed with it.
   const jest = spawn(
     process.execPath,
-    ['node_modules/jest/bin/jest.js', reporter, ...OPTIONS, ...args],
+    [preload, 'node_modules/jest/bin/jest.js', reporter, ...OPTIONS, ...args],
     {
       cwd: checkout,
       env: { ...process.env, ...env, JEST_EVENTS: log },
