@@ -166,9 +166,9 @@ function parse(args: readonly string[]): Command | 'list' | undefined {
     areNamed,
     // Nobody reads the log of a green job. GitHub sets this variable in every job.
     requiresAllTools: process.env.GITHUB_ACTIONS === 'true',
-    onlyPrepares: values.prepare,
     options: {
       checkout: values.checkout,
+      onlyPrepares: values.prepare,
       only: values.only,
       usesOauth: values.oauth,
       rounds: numberOf('rounds', values.rounds),

@@ -12,8 +12,6 @@ export interface Command {
   readonly areNamed: boolean;
   /** A suite whose tools are missing fails, even if it was not named. */
   readonly requiresAllTools: boolean;
-  /** Only installs what the suites need. */
-  readonly onlyPrepares: boolean;
   readonly options: SuiteOptions;
 }
 
@@ -21,7 +19,8 @@ type Say = (line: string) => void;
 
 /** Reports each result and the duration of each suite with `say`, and returns the sum. */
 export async function runSuites(command: Command, say: Say): Promise<Counts> {
-  const { suites, areNamed, onlyPrepares, options } = command;
+  const { suites, areNamed, options } = command;
+  const { onlyPrepares } = options;
   const run = new Run(command, say);
   const names = new Set(suites.map(({ name }) => name));
   const reason = `no test matches '${options.only ?? ''}'`;
@@ -107,12 +106,12 @@ class Run {
   }
 
   async suite(suite: AnySuite): Promise<void> {
-    const { options, areNamed, requiresAllTools, onlyPrepares } = this.command;
+    const { options, areNamed, requiresAllTools } = this.command;
     const { counts } = this;
     const reason = await suite.missing(options);
     if (reason !== undefined && (areNamed || requiresAllTools)) {
       this.fail(suite.name, `because ${reason}`);
-    } else if (onlyPrepares) {
+    } else if (options.onlyPrepares) {
       if (reason !== undefined) this.say(`${suite.name}: not prepared, since ${reason}`);
     } else if (reason !== undefined) {
       const skipped = 'cases' in suite ? suite.cases.length : 1;

@@ -5,7 +5,7 @@ import type { OttlaProcess } from './ottla';
 
 interface Suite<Arguments extends readonly unknown[]> {
   readonly name: string;
-  /** Returns why the suite cannot run here, or undefined. */
+  /** Installs what the suite needs. Returns why it cannot run here, or undefined. */
   missing(): Promise<string | undefined>;
   readonly cases: readonly Case<Arguments>[];
   /** Stops what several suites share. It is called after the last of all suites. */
@@ -47,7 +47,7 @@ export interface ClientTestsSuite {
   readonly name: string;
   /** Its tests, if it knows them before they run. */
   readonly tests?: readonly Selectable[];
-  /** Why it cannot run on this machine; undefined if it can. */
+  /** Installs what the suite needs. Returns why it cannot run here, or undefined. */
   missing(options: SuiteOptions): Promise<string | undefined>;
   runTests(options: SuiteOptions): Promise<SuiteResult>;
 }
@@ -63,6 +63,8 @@ interface SuiteResult extends Counts {
 export interface SuiteOptions {
   /** A clone of the client's project. By default, one is created. */
   readonly checkout: string | undefined;
+  /** Only installs what the suites need, by calling `missing`. */
+  readonly onlyPrepares: boolean;
   /** Runs only the tests that match. */
   readonly only: string | undefined;
   /** Runs the tests of OAUTHBEARER instead of all others. */

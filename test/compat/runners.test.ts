@@ -48,6 +48,7 @@ describe('npm run compat', () => {
     const lines: string[] = [];
     const options = {
       checkout: undefined,
+      onlyPrepares,
       only,
       usesOauth: false,
       rounds: 1,
@@ -58,7 +59,7 @@ describe('npm run compat', () => {
       sampleSeed,
       includesLong,
     };
-    const command = { suites, areNamed, requiresAllTools, onlyPrepares, options };
+    const command = { suites, areNamed, requiresAllTools, options };
     const total = await runSuites(command, (line) => lines.push(line));
     return { ...total, output: lines.join('\n') };
   }

@@ -6,6 +6,7 @@ import * as fs from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { missingCheckout } from '../../compat-tests/clients/kafkajs/checkout';
 import { installFromYarnLock } from '../../compat-tests/clients/kafkajs/yarn-lock';
 import { temporaryDir } from '../../compat-tests/support/ottla';
 
@@ -95,6 +96,12 @@ test("exactly the locked versions come from npm's registry, whatever host the lo
   expect(readVersion('@scope/tool')).toBe('1.0.0');
   expect(readVersion('@scope/tool/node_modules/util')).toBe('1.0.0');
   expect(readVersion('util')).toBe('1.1.0');
+});
+
+test("preparing kafkajs's suite installs the dependencies of the clone", async () => {
+  const project = createProject();
+  expect(await missingCheckout(project)).toBeUndefined();
+  expect(fs.readdirSync(join(project, 'node_modules'))).toContain('util');
 });
 
 test('a package with another checksum fails the installation, which leaves nothing behind', async () => {

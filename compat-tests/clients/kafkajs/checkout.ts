@@ -1,38 +1,39 @@
 /** The sources of kafkajs with its tests. They are kept in the cache directory of the user. */
 import { existsSync, mkdirSync, realpathSync, rmSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessage } from '../../../src/base/system-error';
+import { cacheDir } from '../../support/cache';
 import { isInstalled, runOrThrow } from '../../support/process';
 import { installFromYarnLock } from './yarn-lock';
 
 const REPOSITORY = 'https://github.com/tulios/kafkajs.git';
 /** The last commit. Its version is 2.2.4, like that of the npm package. */
 const COMMIT = '55b0b416308b9e597a5a6b97b0a6fd6b846255dc';
-const cache = process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache');
-const home = join(cache, `ottla-kafkajs-${COMMIT.slice(0, 8)}`);
+const home = cacheDir(`kafkajs-${COMMIT.slice(0, 8)}`);
 
-/** Clones kafkajs into the cache, unless `dir` names a clone. Returns why there is no clone. */
+/** Returns the real path of the clone that `missingCheckout` has prepared. */
+export const findCheckout = (dir: string | undefined): string => realpathSync(dir ?? home);
+
+/**
+ * Clones kafkajs into the cache, unless `dir` names a clone, and installs its dependencies if it
+ * has none. Returns why there is no clone. Rejects if the installation fails.
+ */
 export async function missingCheckout(dir: string | undefined): Promise<string | undefined> {
-  if (existsSync(join(dir ?? home, 'yarn.lock'))) return undefined;
-  if (dir !== undefined) return `${dir} is not a clone of kafkajs`;
-  try {
-    await clone();
-    return undefined;
-  } catch (error) {
-    const reason = errorMessage(error).trim().split('\n').at(-1);
-    return `kafkajs could not be fetched (${reason}). Use --checkout with a clone at ${COMMIT}`;
+  if (!existsSync(join(dir ?? home, 'yarn.lock'))) {
+    if (dir !== undefined) return `${dir} is not a clone of kafkajs`;
+    try {
+      await clone();
+    } catch (error) {
+      const reason = errorMessage(error).trim().split('\n').at(-1);
+      return `kafkajs could not be fetched (${reason}). Use --checkout with a clone at ${COMMIT}`;
+    }
   }
-}
-
-/** Installs the dependencies of the clone if it has none, and returns its real path. */
-export async function prepareCheckout(dir: string | undefined): Promise<string> {
-  const checkout = realpathSync(dir ?? home);
+  const checkout = findCheckout(dir);
   if (!existsSync(join(checkout, 'node_modules'))) {
     process.stdout.write(`kafkajs: installing its dependencies in ${checkout}\n`);
     await installFromYarnLock(checkout);
   }
-  return checkout;
+  return undefined;
 }
 
 async function clone(): Promise<void> {

@@ -1,15 +1,16 @@
 /** Runs kafkajs's own test suite, unchanged. */
 
 import { mkdirSync, readFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { delimiter, join } from 'node:path';
+import { nodePlatform } from '../../../src/platform/node';
+import { isPortAvailable } from '../../../src/testing/embed/free-ports';
 import { neededSettings, writeResults } from '../../support/docs';
 import { temporaryDir } from '../../support/ottla';
 import { isInstalled } from '../../support/process';
 import { sample } from '../../support/sample';
 import { NODE_IDS, startSecureCluster } from '../../support/secure-cluster';
 import type { ClientTestsSuite, SuiteOptions } from '../../support/suite';
-import { missingCheckout, prepareCheckout } from './checkout';
+import { findCheckout, missingCheckout } from './checkout';
 import {
   countsOf,
   isSameTest,
@@ -42,9 +43,9 @@ const SLOW = {
 
 export const suite: ClientTestsSuite = {
   name: 'kafkajs',
-  missing: async ({ checkout }) => {
+  missing: async ({ checkout, onlyPrepares }) => {
     if (!(await isInstalled('openssl'))) return 'openssl is not installed';
-    const ports = await portsInUse();
+    const ports = onlyPrepares ? [] : await portsInUse();
     if (ports.length > 0) {
       return `its tests need the ports ${ports.join(', ')}. Stop the broker or program that uses them`;
     }
@@ -120,16 +121,9 @@ const portOf = (nodeId: number, listener: number): number =>
 
 async function portsInUse(): Promise<number[]> {
   const ports = NODE_IDS.flatMap((id) => LISTENERS.map((_, index) => portOf(id, index)));
-  const isFree = await Promise.all(ports.map(canListen));
+  const platform = nodePlatform({ keepsProcessAlive: true });
+  const isFree = await Promise.all(ports.map((port) => isPortAvailable(platform, port)));
   return ports.filter((_, index) => !isFree[index]);
-}
-
-function canListen(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const probe = createServer();
-    probe.once('error', () => resolve(false));
-    probe.listen(port, 'localhost', () => probe.close(() => resolve(true)));
-  });
 }
 
 /** Starts a cluster in a new directory, and returns each round up to the first that was stopped. */
@@ -139,7 +133,7 @@ async function runRounds(
   args: readonly string[],
   options: SuiteOptions,
 ): Promise<JestRun[]> {
-  const checkout = await prepareCheckout(options.checkout);
+  const checkout = findCheckout(options.checkout);
   mkdirSync(dir);
   const cluster = await startSecureCluster(dir, {
     settingsFile: SETTINGS_FILE,
