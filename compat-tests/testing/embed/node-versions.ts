@@ -73,14 +73,14 @@ export const suites = [...supportedSuites, ...oldSuites];
 function checkRefusals(version: number): void {
   const run = (...args: string[]) =>
     spawnSync(nodeProgram(version), args, { cwd: ROOT, encoding: 'utf8' });
-  const range: string = require('../../../package.json').engines.node;
-  const needed = range.match(/\d+\.\d+/g)?.join('+ or ');
+  const { engines, scripts } = require('../../../package.json');
+  const needed = engines.node.match(/\d+\.\d+/g)?.join('+ or ');
   const found = run('--print', 'process.versions.node').stdout.trim();
   const message = `ottla needs Node.js ${needed}+, but this is Node.js ${found}.\n`;
 
-  // `npm test` begins with the build.
-  for (const script of ['dist/ottla.js', 'scripts/start.js', 'scripts/build.js']) {
-    const { status, stderr } = run(script, '--version');
+  for (const command of ['node dist/ottla.js', scripts.start, scripts.test, scripts.compat]) {
+    const [, ...args] = command.split(' ');
+    const { status, stderr } = run(...args, '--version');
     strictEqual(stderr, message);
     strictEqual(status, 1);
   }
