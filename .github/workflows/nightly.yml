@@ -1,7 +1,7 @@
 # Runs what takes too long for every change: `.ci/run --all --full`, in the jobs that scripts/ci.js
 # derives from the expected times of its steps.
-# It also tests each system and the dependencies that a user would get today. To run it on request,
-# choose "Run workflow" on the Actions tab.
+# It also tests each system, the README on the oldest and the newest Node.js, and the dependencies
+# that a user would get today. To run it on request, choose "Run workflow" on the Actions tab.
 name: nightly
 
 on:
@@ -57,6 +57,35 @@ jobs:
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
       - run: sudo bash .ci/install --all
       - run: bash .ci/run --all --full --job ${{ matrix.job }}
+
+  # The README's commands. `latest` also finds what a Node.js breaks that is newer than this file.
+  readme:
+    strategy:
+      fail-fast: false
+      matrix:
+        node: ["20.19.0", latest]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
+        with:
+          node-version: ${{ matrix.node }}
+      - run: sudo bash .ci/install
+      - run: npm ci
+      - run: npm run test:readme
+      - run: npm run compat -- kafkajs
+      - run: npm run compat -- kcat install --only README
+      - run: npm run package -- npm
+      - name: Install the package in a new project, and run the first test
+        run: |
+          cp -R examples/first-test "$RUNNER_TEMP/project"
+          cd "$RUNNER_TEMP/project"
+          npm init -y
+          npm install -D "$GITHUB_WORKSPACE"/release/ottla-*.tgz jest kafkajs
+          npx jest billing
 
   systems:
     strategy:

@@ -28,7 +28,7 @@ interface Job {
   strategy?: { matrix: Record<string, string | string[] | Values[]> };
   'runs-on'?: string;
   'timeout-minutes'?: number | string;
-  steps?: { id?: string; run?: string; uses?: string }[];
+  steps?: { id?: string; run?: string; uses?: string; with?: Values }[];
 }
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
@@ -131,6 +131,16 @@ test.each(['the nightly run', 'a tag'] as const)('%s tests the archive of each s
   for (const { needs, steps } of jobs) {
     expect(needs).toBe('package');
     expect(steps?.at(-1)?.uses).toContain('upload-artifact');
+  }
+});
+
+test("the nightly run has the README's commands on the oldest and the newest Node.js", () => {
+  const oldest = /[\d.]+/.exec(JSON.parse(read('package.json')).engines.node)?.[0];
+  for (const script of ['test:readme', 'compat -- kafkajs', 'package -- npm']) {
+    const versions = listJobsOf('the nightly run')
+      .filter((job) => listCommands(job).includes(`npm run ${script}`))
+      .flatMap(({ steps = [] }) => steps.flatMap((step) => step.with?.['node-version'] ?? []));
+    expect([script, versions]).toEqual([script, [oldest, 'latest']]);
   }
 });
 
