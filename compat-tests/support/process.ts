@@ -185,6 +185,11 @@ export class Server {
     this.#child.stdin?.write(text);
   }
 
+  /** Closes the standard input, which must be a pipe. */
+  closeInput(): void {
+    this.#child.stdin?.end();
+  }
+
   signal(signal: NodeJS.Signals): void {
     this.#child.kill(signal);
   }

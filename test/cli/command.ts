@@ -41,7 +41,7 @@ export class Sandbox {
   }
 
   /** Runs `ottla start …` without waiting. `stdin` is a file descriptor. */
-  launch(args: readonly string[], stdin?: number): Server {
+  launch(args: readonly string[], stdin?: number | 'pipe'): Server {
     const command = [COMMAND, 'start', ...args];
     const server = new Server(process.execPath, command, ENV, this.dir, stdin);
     this.#servers.push(server);

@@ -313,20 +313,24 @@ describe('a running node', () => {
   });
 
   test('stops cleanly at the end of its standard input with --stop-at-eof', async () => {
+    const server = place.launch(['--data', 'data', '--port', '0', '--stop-at-eof'], 'pipe');
+    await server.until(/ready on/);
+    server.closeInput();
+    await server.ended;
+    expect(server.exitCode).toBe(0);
+    expect(existsSync(place.path('data/.kafka_cleanshutdown'))).toBe(true);
+  });
+
+  test('stops with --stop-at-eof if its standard input ends during startup', async () => {
     place.write('input', 'text\n');
     for (const input of ['/dev/null', place.path('input')]) {
       const stdin = openSync(input, 'r');
-      const server = place.launch(['--data', 'data', '--port', '0', '--stop-at-eof'], stdin);
+      const server = place.launch(['--memory', '--port', '0', '--stop-at-eof'], stdin);
       closeSync(stdin);
       await server.ended;
-      expect(server.exitCode).toBe(0);
-      expect(existsSync(place.path('data/.kafka_cleanshutdown'))).toBe(true);
+      // On a busy machine, the node gives up its startup, as it does after SIGTERM.
+      expect([0, 143]).toContain(server.exitCode);
     }
-    // A pipe: `run` closes it at once.
-    expect(await place.run('start', '--memory', '--port', '0', '--stop-at-eof')).toMatchObject({
-      exitCode: 0,
-      stdout: expect.stringMatching(/^ottla ready on /),
-    });
   });
 
   test('exits and unlocks its directory if it gets a signal while it waits for the quorum', async () => {
