@@ -84,6 +84,12 @@ test.each([
   ['bitnami/kafka with PLAIN', BITNAMI, login('PLAIN'), { nodeId: 0 }],
   ['bitnami/kafka with SCRAM', BITNAMI, login('SCRAM-SHA-512'), { nodeId: 0 }],
   ['apache/kafka with a JAAS file', WITH_JAAS_FILE, login('PLAIN'), { nodeId: 1 }],
+  [
+    'apache/kafka with a JAAS file and a login that Kafka ignores',
+    { ...WITH_JAAS_FILE, KAFKA_SASL_JAAS_CONFIG: 'PlainLoginModule required user_bob="other";' },
+    login('PLAIN'),
+    { nodeId: 1 },
+  ],
 ])('clients can use a node with the variables of %s', async (_name, variables, client, ids) => {
   const properties = await propertiesOf({ env: true, memory: true, port: '0' }, variables, log);
   const platform = { ...nodePlatform({ workerFile }), disk: memoryDisk() };

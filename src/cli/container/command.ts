@@ -242,7 +242,10 @@ async function writeSettings(path: string, container: Container, log: Logger): P
   const { plan, zookeeper } = translate({ ...container, variables }, log);
   const isKraft = zookeeper === undefined && plan.roles.length > 0;
   const finalPlan = isKraft ? await completeNode(plan, log) : plan;
-  writeProperties(path, merge(translateVariables(variables), toSettings(finalPlan)));
+  const variableSettings = translateVariables(variables);
+  // Clients need this login, even if the broker uses a JAAS file instead.
+  const login = new Map([...variableSettings].filter(([name]) => name === 'sasl.jaas.config'));
+  writeProperties(path, merge(variableSettings, toSettings(finalPlan), login));
 }
 
 /** Parses the arguments of `kafka-server-start.sh` and `--write`. Any other is an ExitError. */

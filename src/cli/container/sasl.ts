@@ -75,11 +75,12 @@ const BITNAMI_JAAS_FILE = '/opt/bitnami/kafka/config/kafka_jaas.conf';
 const BITNAMI_DEFAULT_PASSWORD = 'bitnami';
 const SCRAM_NAMES = SCRAM_MECHANISMS.map(({ name }) => name);
 const JAAS_CONFIG = 'sasl.jaas.config';
+const LOGIN_WITHOUT_MECHANISM = /^(listener\.name\.[^.]+\.)?sasl\.jaas\.config$/;
 
 /**
- * Adds the SASL settings for the container's users to `properties`, where explicit settings win.
- * Throws an ExitError or OperatorError if a required JAAS file is unreadable, a placeholder cannot
- * be resolved, or a user lacks a password.
+ * Adds the SASL settings for the container's users to `properties`. Explicit settings win, except
+ * for the logins that Kafka ignores. Throws an ExitError or OperatorError if a required JAAS file
+ * is unreadable, a placeholder cannot be resolved, or a user lacks a password.
  */
 export function translateSasl(
   properties: Map<string, string>,
@@ -89,6 +90,7 @@ export function translateSasl(
     protocolOf(plan, name)?.startsWith('SASL'),
   );
   const fileSettings = providers.resolveAll(readJaasFile(container, saslListeners));
+  if (fileSettings.size > 0) dropIgnoredLogins(properties, fileSettings, log);
 
   const usesBitnamiDefaults = saslListeners.length > 0 && isForBitnami(container.variables);
   const hasJaasConfig = [...properties.keys(), ...fileSettings.keys()].some((name) =>
@@ -130,6 +132,17 @@ function readJaasFile(container: Container, saslListeners: readonly string[]): P
     settings.set(prefix + JAAS_CONFIG, login);
   }
   return settings;
+}
+
+/** Kafka ignores a login without the prefix of a mechanism, so it must not replace the file's. */
+function dropIgnoredLogins(properties: Map<string, string>, file: Properties, log: Logger): void {
+  // The script `configure` copies the file's own logins into the properties.
+  const settings = [...properties.keys()].filter(
+    (name) => LOGIN_WITHOUT_MECHANISM.test(name) && properties.get(name) !== file.get(name),
+  );
+  if (settings.length === 0) return;
+  log.warn('the JAAS file replaces logins that lack the prefix of a mechanism', { settings });
+  for (const setting of settings) properties.delete(setting);
 }
 
 /**

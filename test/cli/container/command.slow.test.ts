@@ -101,6 +101,18 @@ test('--write writes the settings of the node and of clients, and starts nothing
   expect(existsSync(place.path('ready'))).toBe(true);
 });
 
+test('--write keeps the login of clients, although the broker uses a JAAS file', async () => {
+  place.write('jaas.conf', 'KafkaServer { PlainLoginModule required user_alice="secret"; };');
+  const login = 'PlainLoginModule required username="alice" password="secret";';
+  const env = variablesWith({
+    KAFKA_OPTS: `-Djava.security.auth.login.config=${place.path('jaas.conf')}`,
+    KAFKA_SASL_JAAS_CONFIG: login,
+  });
+  const file = place.path('kafka.properties');
+  await run(process.execPath, commandWith(['--write', file]), { env });
+  expect(readProperties(file).get('sasl.jaas.config')).toBe(login);
+});
+
 test('--write accepts the placeholders of a container that only runs tools', async () => {
   const env = variablesWith({
     KAFKA_BROKER_ID: 'ignored',

@@ -266,6 +266,71 @@ describe('key stores', () => {
   });
 });
 
+describe('a login in the settings', () => {
+  const FILE_LOGIN = 'PlainLoginModule required user_file="a";';
+  const OTHER_LOGIN = 'PlainLoginModule required user_other="secret";';
+  const SASL = { KAFKA_LISTENERS: 'SASL_PLAINTEXT://:1' };
+  const WITH_FILE = { ...SASL, KAFKA_OPTS: '-Djava.security.auth.login.config=/jaas.conf' };
+  const GLOBAL = 'sasl.jaas.config';
+  const OF_LISTENER = 'listener.name.sasl_plaintext.sasl.jaas.config';
+  const jaasFile = (section: string) => ({ '/jaas.conf': `${section} { ${FILE_LOGIN} };` });
+  const listLogins = (settings: Record<string, string>) =>
+    Object.values(settings).filter((value) => value.includes('LoginModule'));
+
+  describe.each(['KafkaServer', 'sasl_plaintext.KafkaServer'])(
+    'next to a section %s',
+    (section) => {
+      test.each([
+        ['KAFKA_SASL_JAAS_CONFIG', GLOBAL],
+        ['KAFKA_CFG_SASL_JAAS_CONFIG', GLOBAL],
+        ['KAFKA_LISTENER_NAME_SASL_PLAINTEXT_SASL_JAAS_CONFIG', OF_LISTENER],
+        ['KAFKA_LISTENER_NAME_SASL__PLAINTEXT_SASL_JAAS_CONFIG', OF_LISTENER],
+      ])('is ignored in %s, with a warning that has no secret', (variable, setting) => {
+        const settings = read({ ...WITH_FILE, [variable]: OTHER_LOGIN }, jaasFile(section));
+        expect(listLogins(settings)).toEqual([FILE_LOGIN]);
+        expect(warnings).toEqual([{ event: expect.stringMatching('JAAS'), settings: [setting] }]);
+      });
+
+      test('is ignored in a properties file, with one warning for all logins', () => {
+        const properties = `${GLOBAL}=${OTHER_LOGIN}\n${OF_LISTENER}=${OTHER_LOGIN}`;
+        const files = { ...jaasFile(section), '/opt/kafka/config/server.properties': properties };
+        expect(listLogins(read(WITH_FILE, files))).toEqual([FILE_LOGIN]);
+        expect(warnings).toMatchObject([{ settings: [GLOBAL, OF_LISTENER] }]);
+      });
+
+      test.each(['PLAIN', 'SCRAM_SHA_256', 'OAUTHBEARER'])(
+        'counts with the prefix %s',
+        (prefix) => {
+          const variable = `KAFKA_LISTENER_NAME_SASL_PLAINTEXT_${prefix}_SASL_JAAS_CONFIG`;
+          const settings = read({ ...WITH_FILE, [variable]: OTHER_LOGIN }, jaasFile(section));
+          expect(listLogins(settings)).toEqual([OTHER_LOGIN, FILE_LOGIN]);
+          expect(warnings).toEqual([]);
+        },
+      );
+    },
+  );
+
+  test.each([
+    ['without a JAAS file', SASL],
+    ['if the JAAS file has no section for brokers', WITH_FILE],
+  ])('needs no prefix %s', (_name, variables) => {
+    const settings = read(
+      { ...variables, KAFKA_SASL_JAAS_CONFIG: OTHER_LOGIN },
+      jaasFile('Client'),
+    );
+    expect(settings[GLOBAL]).toBe(OTHER_LOGIN);
+    expect(warnings).toEqual([]);
+  });
+
+  test('causes no warning if the script `configure` has copied it from the JAAS file', () => {
+    const copy = { '/etc/kafka/kafka.properties': `${GLOBAL}=${FILE_LOGIN}` };
+    expect(listLogins(read(WITH_FILE, { ...jaasFile('KafkaServer'), ...copy }))).toEqual([
+      FILE_LOGIN,
+    ]);
+    expect(warnings).toEqual([]);
+  });
+});
+
 describe('the users of bitnami/kafka', () => {
   const SASL = { KAFKA_CFG_LISTENERS: 'SASL_PLAINTEXT://:1' };
   const JAAS_FILE = '/opt/bitnami/kafka/config/kafka_jaas.conf';
