@@ -2,6 +2,7 @@
  * Reads the options `file` and `env` of a command, and passes them to `planNodes`. Every start
  * loads this file, so it requires the code for rarer options only where they are used.
  */
+import { OperatorError } from '../../base/operator-error';
 import { planOf } from '../../broker/plan/node-plan';
 import type { Platform } from '../../platform/platform';
 import { ConfigProviders } from '../../settings/config-providers';
@@ -32,7 +33,22 @@ export async function planClusters(
     const { readComposeFile, planComposeNodes }: typeof Compose = require('./compose');
     return planComposeNodes(await readComposeFile(file, options, platform), options, platform);
   }
-  return [await planNodes(options, platform, await readSource(options, platform))];
+  const setups = await planNodes(options, platform, await readSource(options, platform));
+  if (options.env) return [setups];
+  return [setups.map((setup) => withJaasAdvice(setup, platform.variables))];
+}
+
+/** Adds to an error about a login that ottla has not read the JAAS file of the variables. */
+function withJaasAdvice(setup: NodeSetup, variables: NodeJS.ProcessEnv): NodeSetup {
+  const explainError = (error: unknown): unknown => {
+    const { findJaasPath }: typeof import('../shared/jaas-file') = require('../shared/jaas-file');
+    const path = findJaasPath(variables);
+    const isAboutLogin = error instanceof OperatorError && error.message.includes('.jaas.config');
+    if (path === undefined || !isAboutLogin) return setup.explainError?.(error) ?? error;
+    const advice = `ottla reads KAFKA_OPTS and the JAAS file ${path} only if you add --env.`;
+    return new OperatorError(`${error.message}\n${advice}`, { cause: error });
+  };
+  return { ...setup, explainError };
 }
 
 /** Reads `server.properties`. Throws ExitError if it has variables or is meant for ZooKeeper. */
