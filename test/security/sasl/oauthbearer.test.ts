@@ -1,4 +1,5 @@
 import { pathToFileURL } from 'node:url';
+import { deferred } from '../../../src/base/deferred';
 import { monotonicMs, wallMs } from '../../../src/base/times';
 import { nodeClock } from '../../../src/platform/clock/node-clock';
 import { nodeRandom } from '../../../src/platform/crypto/node-random';
@@ -9,6 +10,7 @@ import {
   SaslError,
   type SaslServer,
 } from '../../../src/security/sasl/sasl-server';
+import { eventually } from '../../support/eventually';
 import { testSettings } from '../../support/settings';
 import {
   defaultClaims,
@@ -31,7 +33,11 @@ const UNSECURED = { 'sasl.jaas.config': `${LOGIN_MODULE};` };
 interface World extends SaslContext {
   /** What the web server of the identity provider responds; it is down if this is undefined. */
   jwks: string | undefined;
+  /** The web server responds only after this has resolved. */
+  hang?: Promise<void> | undefined;
   downloads: number;
+  /** Each call of `clock.sleep`, which lasts until the test ends it. */
+  readonly sleeps: { readonly delayMs: number; end(): void }[];
   nowMs: number;
   readonly warnings: string[];
 }
@@ -41,6 +47,7 @@ function world(properties: Readonly<Record<string, string>>, jwks?: string): Wor
   const self: World = {
     jwks,
     downloads: 0,
+    sleeps: [],
     nowMs: 0,
     warnings,
     listener: 'CLIENTS',
@@ -49,6 +56,7 @@ function world(properties: Readonly<Record<string, string>>, jwks?: string): Wor
       ...nodeClock(),
       monotonicMs: () => monotonicMs(self.nowMs),
       wallMs: () => wallMs(Date.now()),
+      sleep: (delayMs) => new Promise((end) => void self.sleeps.push({ delayMs, end })),
     },
     random: nodeRandom,
     logger: { ...silentLogger, warn: (event) => void warnings.push(event) },
@@ -56,6 +64,7 @@ function world(properties: Readonly<Record<string, string>>, jwks?: string): Wor
     network: {
       download: async () => {
         self.downloads += 1;
+        await self.hang;
         if (self.jwks === undefined) throw new Error('the server is down');
         return Buffer.from(self.jwks);
       },
@@ -201,8 +210,72 @@ describe('the keys of the identity provider', () => {
     await login();
     expect(context.downloads).toBe(1);
     context.nowMs += 1;
-    await login();
     expect(await login()).toBe('the signature of the token is invalid');
+  });
+
+  describe('when a refresh is due', () => {
+    const REFRESH_MS = 3_600_000;
+    const REFUSED = 'the signature of the token is invalid';
+
+    /** Loads the keys, revokes them, and lets the refresh interval pass. */
+    async function revokeKeys() {
+      const context = world(SIGNED, provider.jwks);
+      const mechanism = oauthBearer(context);
+      const token = await provider.token();
+      const login = () => authenticate(mechanism.createServer(), token);
+      await login();
+      context.jwks = stranger.jwks;
+      context.nowMs += REFRESH_MS;
+      context.sleeps.length = 0;
+      return { context, login };
+    }
+
+    test('are downloaded once for concurrent logins, which all use the new keys', async () => {
+      const { context, login } = await revokeKeys();
+      const response = deferred();
+      context.hang = response.promise;
+      const logins = Promise.all([login(), login(), login()]);
+      await eventually(() => context.downloads > 1);
+      response.resolve();
+      expect(await logins).toEqual([REFUSED, REFUSED, REFUSED]);
+      expect(context.downloads).toBe(2);
+    });
+
+    test('delay logins once and for one second, if the server hangs', async () => {
+      const { context, login } = await revokeKeys();
+      const response = deferred();
+      context.hang = response.promise;
+      const logins = Promise.all([login(), login()]);
+      const sleep = await eventually(() => context.sleeps[0]);
+      expect(sleep.delayMs).toBe(1000);
+      sleep.end();
+      expect(await logins).toEqual(['User:alice', 'User:alice']);
+
+      context.nowMs += REFRESH_MS;
+      expect(await login()).toBe('User:alice');
+      expect(context.sleeps).toHaveLength(1);
+      response.resolve();
+      await eventually(async () => (await login()) === REFUSED);
+    });
+
+    test('delay no login while a failed download is retried', async () => {
+      const { context, login } = await revokeKeys();
+      context.jwks = undefined;
+      expect(await login()).toBe('User:alice');
+      context.hang = deferred().promise;
+      context.nowMs += 10_000;
+      expect(await login()).toBe('User:alice');
+      expect(context.downloads).toBe(3);
+    });
+
+    test('are awaited again in the interval after a failed download', async () => {
+      const { context, login } = await revokeKeys();
+      context.jwks = undefined;
+      expect(await login()).toBe('User:alice');
+      context.jwks = stranger.jwks;
+      context.nowMs += REFRESH_MS;
+      expect(await login()).toBe(REFUSED);
+    });
   });
 
   test('are requested less and less often while the server is down', async () => {

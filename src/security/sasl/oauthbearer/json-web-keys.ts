@@ -17,6 +17,7 @@ import { loadJose } from './load-jose';
 import { invalidToken, parseSecretJson } from './token-validator';
 
 const LIMITS = { maxBytes: 1024 * 1024, timeoutMs: 10_000 };
+const MAX_REFRESH_WAIT_MS = 1000;
 
 export class JsonWebKeys {
   readonly #context: SaslContext;
@@ -29,6 +30,9 @@ export class JsonWebKeys {
   /** The keys are not reloaded before this time. */
   #retryAtMs = monotonicMs(0);
   #backoffMs = 0;
+  #refreshWait: Promise<unknown> | undefined;
+  /** A download that starts before this time is a retry, for which no login waits. */
+  #waitAgainAtMs = monotonicMs(0);
 
   /** Throws an OperatorError if the file cannot be read. Starts to download from a web server. */
   constructor(context: SaslContext) {
@@ -54,8 +58,10 @@ export class JsonWebKeys {
   readonly find = async (header: JWTHeaderParameters, token: FlattenedJWSInput) => {
     // A file is cheap to read, so it is always up to date.
     if (this.#isFile) return (await this.#load())(header, token);
-    const keys = this.#keys ?? (await this.#load());
     if (this.#nowMs >= this.#refreshAtMs) this.#refresh();
+    // Without this wait, the first login after the revocation of a key would succeed.
+    await this.#refreshWait;
+    const keys = this.#keys ?? (await this.#load());
     try {
       return await keys(header, token);
     } catch (error) {
@@ -78,10 +84,16 @@ export class JsonWebKeys {
     return parse(this.#context.disk.readFile(fileURLToPath(this.#url)));
   }
 
-  /** Loads the keys in the background. The old ones stay in use if that fails. */
+  /** Starts to load the keys. The old ones stay in use if that fails or takes too long. */
   #refresh(): void {
+    if (this.#loading !== undefined || this.#nowMs < this.#retryAtMs) return;
     // The failure has been logged.
-    if (this.#nowMs >= this.#retryAtMs) this.#load().catch(() => undefined);
+    const download = this.#load().catch(() => undefined);
+    if (this.#nowMs < this.#waitAgainAtMs) return;
+    const { clock, settings } = this.#context;
+    this.#refreshWait = Promise.race([download, clock.sleep(MAX_REFRESH_WAIT_MS)]);
+    const refreshMs = settings.get('sasl.oauthbearer.jwks.endpoint.refresh.ms');
+    this.#waitAgainAtMs = after(this.#nowMs, refreshMs);
   }
 
   /** Concurrent calls share one download. */
