@@ -2,13 +2,14 @@
  * Describes the state of the broker after the command of `ottla exec` has failed: its last
  * warnings, the injected faults, lagging groups and open transactions.
  */
+import { LocalizedError } from '../base/localized-error';
 import { errorMessage } from '../base/system-error';
 import { keepProcessAlive } from '../platform/clock/keep-alive';
 import type { Properties } from '../settings/settings';
 import type { TestHelpers } from '../testing/helpers/types';
 import { formatTable } from './admin/command';
 import { describeOpenTransactions, formatTransactionTable } from './admin/transactions';
-import { createClusterClient } from './shared/connect';
+import { createClusterClient, isRequestError } from './shared/connect';
 
 type Broker = TestHelpers & { readonly bootstrapServers: string };
 
@@ -41,7 +42,7 @@ const LAG_COLUMNS = [
 
 /**
  * Queries the broker and returns the report. The command may have left the broker in any state, so
- * a query that fails only marks its section as unknown. This removes all injected faults.
+ * the report leaves out what it cannot look up. This removes all injected faults.
  */
 export async function buildFailureReport(run: FailedRun): Promise<string> {
   const { broker, logLines, logFile, security } = run;
@@ -82,6 +83,9 @@ async function buildSection<Row>(
     const lines = formatRows(shownRows).split('\n');
     return [`${title}${count}:`, ...lines.map((line) => `  ${line}`)];
   } catch (error) {
+    // The tests may have stopped the broker, or a file may have secured its listener. The error
+    // would then look like a crash. Any other error is a bug, which the user should see.
+    if (isRequestError(error) || error instanceof LocalizedError) return [];
     return [`${title}: unknown (${errorMessage(error).split('\n')[0]})`];
   }
 }

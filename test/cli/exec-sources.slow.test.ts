@@ -122,13 +122,34 @@ describe.each(sampleVariants(['1', '3'], 1))('with --nodes %s', (nodes) => {
 test.each(sampleVariants(['--tls', '--users-file=users', '--user=alice'], 1))(
   'with %s, the report of a failure can ask the broker for its transactions',
   async (option) => {
+    const script = `
+      const { Kafka } = require(${JSON.stringify(require.resolve('kafkajs'))});
+      const { KAFKA_SASL_USERNAME: username, KAFKA_SASL_PASSWORD: password } = process.env;
+      const { KAFKA_BROKERS, KAFKA_SSL_CA_LOCATION: caFile } = process.env;
+      const sasl = username && { mechanism: 'plain', username, password };
+      const ssl = caFile && { ca: fs.readFileSync(caFile) };
+      const brokers = [KAFKA_BROKERS];
+      const kafka = new Kafka({ brokers, sasl, ssl, logLevel: 0, connectionTimeout: 60000 });
+      const producer = kafka.producer({ transactionalId: 'pay' });
+      producer.connect()
+        .then(() => producer.transaction())
+        .then((transaction) => transaction.send({ topic: 'orders', messages: [{ value: 'tea' }] }))
+        .then(() => process.exit(1));`;
     place.write('users', 'carol=secret');
-    const { stderr } = await place.run('exec', option, process.execPath, '-e', 'process.exit(1)');
-    // A query that fails adds the line `Open transactions: unknown`.
-    expect(stderr).toContain('add --log-file');
-    expect(stderr).not.toContain('Open transactions');
+    const { stderr } = await place.run('exec', option, process.execPath, '-e', script);
+    expect(stderr).toMatch(/Open transactions:\n.*\n +pay +Ongoing .* orders-0\n/);
   },
 );
+
+test("the report of a failure leaves out what a file's listener needs a login for", async () => {
+  const loginVariables = `
+      KAFKA_SASL_ENABLED_MECHANISMS: PLAIN
+      KAFKA_LISTENER_NAME_OUTSIDE_PLAIN_SASL_JAAS_CONFIG: >-
+        org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="secret";`;
+  place.write('sasl.yml', compose(await freePort(), 'SASL_PLAINTEXT') + loginVariables);
+  const { stderr } = await place.run('exec', 'sasl.yml', process.execPath, '-e', 'process.exit(1)');
+  expect(stderr).toMatch(/failed with exit code 1\.\nTo get the broker's whole log/);
+});
 
 test('a file that was taken for the command gets a hint', async () => {
   expect((await place.run('exec', 'kafka.conf', '--', 'pytest')).stderr).toContain('add --file');
