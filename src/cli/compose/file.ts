@@ -24,6 +24,8 @@ import { interpolate, readEnvFile, type Variables } from './variables';
 export interface Service {
   readonly name: string;
   readonly image: string;
+  /** Whether Docker builds the image from a Dockerfile. */
+  readonly hasBuild: boolean;
   /** False if the service belongs to profiles, and COMPOSE_PROFILES names none of them. */
   readonly isActive: boolean;
   readonly profiles: readonly string[];
@@ -127,7 +129,7 @@ function findServiceDefinitions({ topLevel }: ComposeFile): Fields {
 
   // In the first version of the format, the services are at the top level.
   const services = Object.entries(topLevel).filter(
-    ([name, value]) => !name.startsWith('x-') && isMap(value) && value.image,
+    ([name, value]) => !name.startsWith('x-') && isMap(value) && (value.image || value.build),
   );
   return Object.fromEntries(services);
 }
@@ -161,6 +163,7 @@ class ServiceReader {
     return {
       name: this.name,
       image: this.#readText('image'),
+      hasBuild: fields.build !== undefined,
       isActive: profiles.length === 0 || hasActiveProfile(profiles, this.file),
       profiles,
       hosts,

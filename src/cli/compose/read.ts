@@ -84,9 +84,7 @@ export async function readCompose(
     const fileTopics = collectTopics(members, nodes, serviceTopics);
     return toCluster(members, options.mergeTopics(dropDuplicateTopics(fileTopics)));
   });
-  if (firstCluster === undefined) {
-    throw createFileError(file, 'it has no Kafka service. Run `ottla start` without the file.');
-  }
+  invariant(firstCluster !== undefined, 'The active services include a broker.');
 
   // Such a service may prepare a broker's files, or be a broker that ottla does not recognize.
   const scriptNotes = otherServices.filter(hasKafkaImage).flatMap((service) => {
@@ -144,7 +142,7 @@ function createFileError(file: string, reason: string): ExitError {
   return new ExitError(USAGE, `ottla: cannot use ${file}: ${reason}`);
 }
 
-/** If no active profile has a broker, this also activates the first profile that has one. */
+/** If no active profile has a broker, this activates the first one that has, or else throws. */
 function readActiveServices(file: string, shellVariables: Variables): Service[] {
   let services: Service[];
   try {
@@ -157,8 +155,18 @@ function readActiveServices(file: string, shellVariables: Variables): Service[] 
   if (findBrokers(activeServices).length > 0) return activeServices;
 
   const brokerProfile = findBrokers(services)[0]?.profiles[0];
-  if (brokerProfile === undefined) return activeServices;
+  if (brokerProfile === undefined) throw createFileError(file, explainMissingBroker(services));
   return services.filter(({ isActive, profiles }) => isActive || profiles.includes(brokerProfile));
+}
+
+function explainMissingBroker(services: readonly Service[]): string {
+  const names = services.filter(({ hasBuild }) => hasBuild).map(({ name }) => name);
+  if (names.length === 0) return 'it has no Kafka service. Run `ottla start` without the file.';
+  return (
+    'ottla reads no Dockerfile, so it does not know what these services run: ' +
+    `${names.join(', ')}. If one is a broker, put KAFKA_LISTENERS and its other variables into ` +
+    'its `environment`. Otherwise run `ottla start` without the file.'
+  );
 }
 
 /**

@@ -355,8 +355,32 @@ test('one line names the services that cannot reach the broker', async () => {
   ]);
 });
 
+test.each<[string, string]>([
+  ['services: { kafka: { build: . } }', 'kafka'],
+  ['services: { queue: { build: { context: ., dockerfile: Kafka.Dockerfile } } }', 'queue'],
+  ['services: { kafka: { build: ., image: shop/queue }, db: { image: postgres } }', 'kafka'],
+  ['services: { app: { build: . }, kafka: { build: ./kafka } }', 'app, kafka'],
+  ['services: { kafka: { build: ., profiles: [queue] } }', 'kafka'],
+  ['services: { base: { build: . }, kafka: { extends: base } }', 'base, kafka'],
+  ['kafka: { build: . }', 'kafka'],
+])('the error for %s says that ottla reads no Dockerfile', async (file, names) => {
+  await expect(place.read(file)).rejects.toThrow(
+    `ottla reads no Dockerfile, so it does not know what these services run: ${names}.`,
+  );
+});
+
+test.each([
+  'services: { app: { build: . }, kafka: { build: ., image: shop/kafka } }',
+  'services: { app: { build: . }, kafka: { build: ., environment: [KAFKA_LISTENERS=PLAINTEXT://:9092] } }',
+  'kafka: { build: ., environment: [KAFKA_LISTENERS=PLAINTEXT://:9092] }',
+])('a service with build is a broker if it has its image or variables: %s', async (file) => {
+  const { clusters } = await place.read(file);
+  expect(clusters[0].nodes.map(({ service }) => service.name)).toEqual(['kafka']);
+});
+
 test.each<[string | object, RegExp]>([
   ['', /no Kafka service/],
+  ['services: { db: { image: postgres } }', /it has no Kafka service\. Run `ottla start` without/],
   ['services: [', /line 1/],
   ['services: { a: { image: kafka, extends: b } }', /service a: .*service b, which does not exist/],
   ['services: { a: { image: kafka, extends: a } }', /service a: it extends itself/],
