@@ -49,7 +49,7 @@ export class LeniencyWarnings {
     const { clientId } = session;
     const fix =
       'With Apache Kafka, send() retries but subscribe() fails, ' +
-      'so list it in topics or --topics';
+      "so add the topic to the option 'topics' or the flag --topics";
     if (this.destination === 'log') {
       const fields = { ...session.logFields, clientId, topic, fix };
       logger.warn('client asked for a missing topic, which ottla has created', fields);

@@ -8,7 +8,8 @@ import '../support/patch-kafkajs';
 
 const WARNING =
   'ottla: created the missing topic "orders" for the client "shop". ' +
-  'With Apache Kafka, send() retries but subscribe() fails, so list it in topics or --topics.\n';
+  'With Apache Kafka, send() retries but subscribe() fails, ' +
+  "so add the topic to the option 'topics' or the flag --topics.\n";
 const KAFKA_ERROR = 'This server does not host this topic-partition';
 
 const kafkaAt = (brokers: string[]) =>
