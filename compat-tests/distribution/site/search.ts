@@ -37,6 +37,7 @@ const ANSWER_BY_QUERY = {
   'Kafka UI': 'guides/connect#connect-kafka-ui-akhq-or-kafdrop',
   AKHQ: 'guides/connect#connect-kafka-ui-akhq-or-kafdrop',
   'node:alpine': 'reference/systems#alpine-and-musl',
+  telemetry: 'reference/security#telemetry-and-network-access',
 
   // The user needs an example, and not only the rule.
   'match a header': 'guides/assertions#match-a-header-or-a-key',
