@@ -19,7 +19,7 @@ import type { ConnectionStatus } from '../traffic/client-connection';
 import type { ClientRequest, Stage, Traffic } from '../traffic/traffic';
 
 /** The member epoch of a heartbeat with which a member joins its group (KIP-848). */
-const JOIN_EPOCH = 0;
+export const JOIN_EPOCH = 0;
 const UNKNOWN_OFFSET = -1;
 
 type DeleteGroupsResponse = ResponseDraft<typeof DeleteGroups>;

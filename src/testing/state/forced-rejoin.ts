@@ -3,13 +3,12 @@
  * state stores. Only `restore`, and a reset with Kafka Streams, need this.
  */
 import { deferred } from '../../base/deferred';
-import { JOIN_EPOCH } from '../../group/epochs/sessions';
 import type { Clock } from '../../platform/platform';
 import { printWarning } from '../../platform/process/host-process';
 import { Errors } from '../../protocol/errors';
 import { type MemberIds, toMemberKey } from '../../tools/observer/consumer-connection';
 import type { GroupReads } from '../../tools/observer/group-reads';
-import type { MembershipRequest } from '../clients/live-clients';
+import { JOIN_EPOCH, type MembershipRequest } from '../clients/live-clients';
 import { pollUntil } from '../poll-until';
 import type { ClientRequest, Stage } from '../traffic/traffic';
 import { type CoordinatedGroup, removeMember } from './coordinated-groups';

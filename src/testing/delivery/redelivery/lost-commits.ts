@@ -14,6 +14,7 @@ import type { Fetch } from '../../../protocol/apis/fetch';
 import { Errors } from '../../../protocol/errors';
 import { toPartitionName } from '../../../tools/admin/cluster-client';
 import type { MemberIds } from '../../../tools/observer/consumer-connection';
+import { JOIN_EPOCH } from '../../clients/live-clients';
 import type { TestCluster } from '../../cluster';
 import { Nodes } from '../../helpers/nodes';
 import type { Group } from '../../helpers/types';
@@ -40,8 +41,6 @@ const MAX_COMMIT_TIMEOUTS = 3;
 const SEEK_BACK_TIMEOUT_MS = 3000;
 /** For this long, a Fetch may still come from a session that has ended. */
 const STALE_FETCH_MS = 3000;
-/** The member epoch of a heartbeat that joins a group (KIP-848). */
-const JOIN_EPOCH = 0;
 
 interface GroupTopic {
   readonly groupId: string;
