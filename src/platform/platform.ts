@@ -21,7 +21,8 @@ export interface Platform {
   readonly log: Logger;
   /**
    * Returns the user that a new connection to this listener has instead of ANONYMOUS. Only the
-   * harness for Apache Kafka's tests sets it, in place of their `principal.builder.class`.
+   * harness in `compat-tests/apache-kafka/integration-tests/` sets it, because Kafka's tests name
+   * their users with a `principal.builder.class`, and ottla cannot load a Java class.
    */
   readonly getDefaultUser?: ((listener: string) => string | undefined) | undefined;
 }

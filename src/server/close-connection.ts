@@ -1,6 +1,7 @@
 /** How a handler closes the connection of its client. */
 import type { LogFields } from '../platform/platform';
-import type { RejectionKind } from '../protocol/rejections';
+
+type CloseKind = 'closed' | 'unacknowledged';
 
 /**
  * Closes the client's connection and logs why, with the `fields`. For requests that cannot get an
@@ -9,11 +10,11 @@ import type { RejectionKind } from '../protocol/rejections';
 export class CloseConnection extends Error {
   override readonly name = 'CloseConnection';
   readonly fields: LogFields;
-  readonly kind: RejectionKind;
+  readonly kind: CloseKind;
 
   constructor(
     reason: string,
-    options: { cause?: unknown; fields?: LogFields; kind?: RejectionKind } = {},
+    options: { cause?: unknown; fields?: LogFields; kind?: CloseKind } = {},
   ) {
     super(reason, 'cause' in options ? { cause: options.cause } : {});
     this.fields = options.fields ?? {};

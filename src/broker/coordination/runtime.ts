@@ -1,6 +1,10 @@
 /**
  * The coordinators of one internal topic: one state machine for each partition that this node
  * leads. A machine runs from the election of this node until another broker becomes the leader.
+ *
+ * In the types, `Coordinator` decides on requests, and `Table` defines the records of the topic.
+ * `Soft` is a change of the state that is not in the log. `Env` is what a machine reads from the
+ * rest of the node, such as the time.
  */
 import type { LeaderEpoch } from '../../base/ids';
 import { isPromise } from '../../base/when-ready';
@@ -51,16 +55,21 @@ export interface CoordinatorContext {
   readonly failed: (error: unknown) => void;
 }
 
-export interface CoordinatorRuntimeOptions<D, Table extends RecordTable, S, N extends Now> {
+export interface CoordinatorRuntimeOptions<
+  Coordinator,
+  Table extends RecordTable,
+  Soft,
+  Env extends Now,
+> {
   readonly context: CoordinatorContext;
   readonly topic: CoordinatorTopic;
   readonly table: Table;
   /** Creates an empty machine for one term of leadership. */
-  readonly machine: (leadership: Leadership) => StateMachine<RecordOf<Table>, S, N> & {
-    readonly decider: D;
+  readonly machine: (leadership: Leadership) => StateMachine<RecordOf<Table>, Soft, Env> & {
+    readonly decider: Coordinator;
   };
   /** Adds what the machine reads from the rest of the node. */
-  readonly now: (now: Now) => N;
+  readonly now: (now: Now) => Env;
   readonly sender: Sender;
   /** For a batch of such records, the limit is `segment.bytes` instead of `max.message.bytes`. */
   readonly mayExceedMaxBytes?: (record: RecordOf<Table>) => boolean;
@@ -69,29 +78,29 @@ export interface CoordinatorRuntimeOptions<D, Table extends RecordTable, S, N ex
 }
 
 /** One term of leadership over one partition. */
-interface Term<D, R, S, N extends Now> {
+interface Term<Coordinator, Table extends RecordTable, Soft, Env extends Now> {
   readonly leaderEpoch: LeaderEpoch;
-  readonly decider: D;
-  readonly runner: MachineRunner<R, S, N>;
+  readonly decider: Coordinator;
+  readonly runner: MachineRunner<RecordOf<Table>, Soft, Env>;
   readonly stopWatching: () => void;
 }
 
 export class CoordinatorRuntime<
-  D extends Decider<RecordOf<Table>, S, N>,
+  Coordinator extends Decider<RecordOf<Table>, Soft, Env>,
   Table extends RecordTable,
-  S,
-  N extends Now,
-> implements Coordinators<D, RecordOf<Table>, S, N>
+  Soft,
+  Env extends Now,
+> implements Coordinators<Coordinator, RecordOf<Table>, Soft, Env>
 {
   readonly topic: CoordinatorTopic;
-  readonly #options: CoordinatorRuntimeOptions<D, Table, S, N>;
+  readonly #options: CoordinatorRuntimeOptions<Coordinator, Table, Soft, Env>;
   readonly #codec: RecordCodec<Table>;
   readonly #partitions: KeyPartitions;
-  readonly #terms = new Map<number, Term<D, RecordOf<Table>, S, N>>();
+  readonly #terms = new Map<number, Term<Coordinator, Table, Soft, Env>>();
   readonly #stopListening: () => void;
 
   /** Adopts the partitions that are already open. The others are added when they are opened. */
-  constructor(options: CoordinatorRuntimeOptions<D, Table, S, N>) {
+  constructor(options: CoordinatorRuntimeOptions<Coordinator, Table, Soft, Env>) {
     const { topic, table, context } = options;
     this.#options = options;
     this.topic = topic;
@@ -108,14 +117,14 @@ export class CoordinatorRuntime<
 
   request<Response>(
     key: string,
-    decide: CoordinatorRequest<D, RecordOf<Table>, S, N>,
+    decide: CoordinatorRequest<Coordinator, RecordOf<Table>, Soft, Env>,
   ): Promise<Response> {
     return this.requestPartition(this.partitionFor(key) ?? -1, decide);
   }
 
   handle<Response>(
     key: string,
-    decide: CoordinatorRequest<D, RecordOf<Table>, S, N>,
+    decide: CoordinatorRequest<Coordinator, RecordOf<Table>, Soft, Env>,
     onError: (errorCode: ErrorCode) => Response,
   ): Response | Promise<Response> {
     const term = this.#terms.get(this.partitionFor(key) ?? -1);
@@ -126,7 +135,7 @@ export class CoordinatorRuntime<
   }
 
   async requestAll<Response>(
-    decide: CoordinatorRequest<D, RecordOf<Table>, S, N>,
+    decide: CoordinatorRequest<Coordinator, RecordOf<Table>, Soft, Env>,
   ): Promise<readonly Response[]> {
     const responses = this.partitions().map(async (partition) => {
       try {
@@ -141,7 +150,7 @@ export class CoordinatorRuntime<
 
   async requestPartition<Response>(
     partition: number,
-    decide: CoordinatorRequest<D, RecordOf<Table>, S, N>,
+    decide: CoordinatorRequest<Coordinator, RecordOf<Table>, Soft, Env>,
   ): Promise<Response> {
     const { decider, runner } = this.#termOf(partition);
     return responseOf(
@@ -159,7 +168,7 @@ export class CoordinatorRuntime<
   }
 
   /** The running machines by partition, for `reset` and `advanceTime`. */
-  get terms(): ReadonlyMap<number, Omit<Term<D, RecordOf<Table>, S, N>, 'stopWatching'>> {
+  get terms(): ReadonlyMap<number, Omit<Term<Coordinator, Table, Soft, Env>, 'stopWatching'>> {
     return this.#terms;
   }
 
@@ -179,7 +188,7 @@ export class CoordinatorRuntime<
     for (const partition of this.partitions()) this.#end(partition);
   }
 
-  #termOf(partition: number): Term<D, RecordOf<Table>, S, N> {
+  #termOf(partition: number): Term<Coordinator, Table, Soft, Env> {
     const term = this.#terms.get(partition);
     if (term === undefined) throw new ApiError(Errors.NOT_COORDINATOR);
     return term;
@@ -202,7 +211,7 @@ export class CoordinatorRuntime<
     const name = `${partition.topic}-${index}`;
     const leadership = { name, leaderEpoch };
     const machine = this.#options.machine(leadership);
-    const runner = new MachineRunner<RecordOf<Table>, S, N>(machine, {
+    const runner = new MachineRunner<RecordOf<Table>, Soft, Env>(machine, {
       leadership,
       log: new CoordinatorLog(partition, this.#codec, clock, this.#options.mayExceedMaxBytes),
       now: () => now({ nowMs: clock.monotonicMs(), wallMs: clock.wallMs() }),

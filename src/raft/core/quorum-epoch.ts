@@ -25,8 +25,8 @@ export function handleBeginQuorumEpochRequest(
   const { leaderId, epoch, leaderEndpoints } = request;
   let error = checkElectionRequest(core, leaderId, epoch);
   if (error === undefined) {
-    const isConsistent = updateLeader(core, { leaderId, epoch, endpoints: leaderEndpoints }, nowMs);
-    if (!isConsistent) error = 'UNKNOWN_SERVER_ERROR';
+    const isAccepted = updateLeader(core, { leaderId, epoch, endpoints: leaderEndpoints }, nowMs);
+    if (!isAccepted) error = 'UNKNOWN_SERVER_ERROR';
     else if (!isForSelf(core, request.voter)) error = 'INVALID_VOTER_KEY';
   }
   return epochResponse(core, 'begin-quorum-epoch', error);
@@ -44,8 +44,8 @@ export function handleEndQuorumEpochRequest(
   const { leaderId, epoch, leaderEndpoints } = request;
   let error = checkElectionRequest(core, leaderId, epoch);
   if (error === undefined) {
-    const isConsistent = updateLeader(core, { leaderId, epoch, endpoints: leaderEndpoints }, nowMs);
-    if (!isConsistent) error = 'UNKNOWN_SERVER_ERROR';
+    const isAccepted = updateLeader(core, { leaderId, epoch, endpoints: leaderEndpoints }, nowMs);
+    if (!isAccepted) error = 'UNKNOWN_SERVER_ERROR';
   }
   const { state } = core;
   if (error === undefined && state.kind === 'follower' && state.leaderId === leaderId) {
@@ -57,9 +57,9 @@ export function handleEndQuorumEpochRequest(
 }
 
 /**
- * Handles the error, leader and epoch of a response. `useful`: the caller handles the rest of it,
- * `handled`: there is nothing else to do, `unusable`: likewise, and the next request to this node
- * waits for the backoff.
+ * Handles the error, leader and epoch of a response. If the result is `useful`, the caller handles
+ * the rest of the response. If it is `handled`, the caller has nothing left to do. If it is
+ * `unusable`, the caller ignores the response, and backs off before it asks the same node again.
  */
 export function updateLeaderFromResponse(
   core: Core,

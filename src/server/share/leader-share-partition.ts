@@ -1,6 +1,9 @@
 /**
  * A share partition that this broker leads. It connects the states of the records to the log, the
  * share coordinator (`StateStore`), the clock and the fetches that wait.
+ *
+ * A `tick` comes from the logical clock `nextTick`. Each fetch and each request to the coordinator
+ * takes one, which shows whether the coordinator was asked after the fetch arrived.
  */
 import { deferred } from '../../base/deferred';
 import type { LeaderEpoch, Offset } from '../../base/ids';
@@ -45,7 +48,7 @@ export interface SharePartitionContext extends StateStoreContext {
 }
 
 export interface AcquireLimit {
-  /** When the fetch arrived. */
+  /** The tick at which the fetch arrived. */
   readonly tick: number;
   readonly maxBytes: number;
   readonly atLeastOneBatch: boolean;
@@ -245,7 +248,10 @@ export class LeaderSharePartition {
     while (!this.isIdle) await Promise.all(this.#tasks);
   }
 
-  /** Drops the state without storing anything. Waiting requests end with the error. */
+  /**
+   * Drops the state without storing anything. Waiting requests end with the error. `Errors.NONE`
+   * means that the state may be outdated, so a waiting fetch loads the partition again.
+   */
   close(errorCode: ErrorCode): void {
     if (this.closedWith !== undefined) return;
     this.closedWith = errorCode;

@@ -42,10 +42,11 @@ export async function createMissingTopics(
   for (const name of names) {
     const topic = newTopic(name, services);
     if (typeof topic === 'number') errors.set(name, topic);
-    else if (topics.push(topic) === MAX_TOPICS_PER_REQUEST) break;
+    else topics.push(topic);
+    if (topics.length === MAX_TOPICS_PER_REQUEST) break;
   }
   if (topics.length === 0) return errors;
-  const request = requestFor(topics, services);
+  const request = buildCreateTopicsRequest(topics, services);
   const version = CreateTopics.servedVersions[1];
   const response = await services.controller.send(
     CreateTopics,
@@ -81,7 +82,7 @@ const isUnusedInKafka = ({ name }: CoordinatorTopic, settings: Services['setting
   name === SHARE_STATE_TOPIC &&
   /^$|\.NoOpStatePersister$/.test(settings.get('group.share.persister.class.name'));
 
-function requestFor(
+function buildCreateTopicsRequest(
   wanted: readonly CoordinatorTopic[],
   { settings, image }: TopicCreator,
 ): RequestDraft<typeof CreateTopics> {
@@ -91,10 +92,10 @@ function requestFor(
       setting !== undefined &&
       (settings.get('ottla.internal.topics.fit.cluster') || isUnusedInKafka(topic, settings)) &&
       !settings.isSet(setting);
-    const most = mayShrink ? image().brokers.size : topic.replicationFactor;
+    const maxReplicas = mayShrink ? image().brokers.size : topic.replicationFactor;
     return {
       ...topic,
-      replicationFactor: Math.min(topic.replicationFactor, most),
+      replicationFactor: Math.min(topic.replicationFactor, maxReplicas),
       assignments: [],
     };
   });
@@ -161,7 +162,7 @@ export async function createCoordinatorTopic(
 ): Promise<Topic | undefined> {
   const { clock, logger, controller } = services;
   const { name } = wanted;
-  const request = requestFor([wanted], services);
+  const request = buildCreateTopicsRequest([wanted], services);
   const { topics } = await controller.sendAsNode(CreateTopics, request, 'client');
   const errorCode = metadataError(topics[0]?.errorCode ?? Errors.NONE);
   if (errorCode !== Errors.NONE) {
