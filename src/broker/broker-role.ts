@@ -109,8 +109,8 @@ export class BrokerRole {
     metadata.subscribe((newImage, delta) => this.#onMetadataUpdate(newImage, delta));
   }
 
-  /** The first use loads the code of the group coordinator. */
-  get groups(): Groups.GroupCoordinatorService {
+  /** The first call loads the code of the group coordinator, and starts it. */
+  ensureGroups(): Groups.GroupCoordinatorService {
     if (this.#groups !== undefined) return this.#groups;
     const { GroupCoordinatorService }: typeof Groups = require('./coordination/groups');
     this.#groups = new GroupCoordinatorService(this.#coordinatorOptions('group'));
@@ -118,21 +118,21 @@ export class BrokerRole {
     return this.#groups;
   }
 
-  /** The first use loads the code of the transaction coordinator. */
-  get transactions(): Transactions.TransactionCoordinatorService {
+  /** The first call loads the code of the transaction coordinator, and starts it. */
+  ensureTransactions(): Transactions.TransactionCoordinatorService {
     if (this.#transactions !== undefined) return this.#transactions;
     const loaded: typeof Transactions = require('./coordination/transactions');
     this.#transactions = new loaded.TransactionCoordinatorService({
       ...this.#coordinatorOptions('transaction'),
-      groups: this.groups,
+      groups: this.ensureGroups(),
       takeProducerId: () => this.producerIds.nextIfAvailable(),
     });
     if (this.#hasStoppedCoordinators) this.#transactions.close();
     return this.#transactions;
   }
 
-  /** The first use loads the code of client metrics, which few clients send. */
-  get clientMetrics(): Telemetry.ClientMetricsManager {
+  /** The first call loads the code of client metrics, which few clients send. */
+  ensureClientMetrics(): Telemetry.ClientMetricsManager {
     if (this.#clientMetrics !== undefined) return this.#clientMetrics;
     const loaded: typeof Telemetry = require('../server/telemetry/client-metrics-manager');
     const { platform, settings } = this.#options;
@@ -144,11 +144,14 @@ export class BrokerRole {
     return this.#clientMetrics;
   }
 
-  /** The first use loads the code of share groups. */
-  get share(): Share.ShareService {
+  /** The first call loads the code of share groups, and starts their service. */
+  ensureShare(): Share.ShareService {
     if (this.#share !== undefined) return this.#share;
     const { ShareService }: typeof Share = require('./share/share-service');
-    this.#share = new ShareService({ ...this.#coordinatorOptions('share'), groups: this.groups });
+    this.#share = new ShareService({
+      ...this.#coordinatorOptions('share'),
+      groups: this.ensureGroups(),
+    });
     if (this.#hasStoppedCoordinators) this.#share.close();
     return this.#share;
   }
@@ -249,16 +252,17 @@ export class BrokerRole {
     this.#updateCordons(image);
     // A coordinator must see its partitions come and go, even if no client uses it.
     const has = (topic: string): boolean => image.topicByName(topic) !== undefined;
-    const groups = has(OFFSETS_TOPIC) ? this.groups : this.#groups;
-    const transactions = has(TRANSACTIONS_TOPIC) ? this.transactions : this.#transactions;
+    const groups = has(OFFSETS_TOPIC) ? this.ensureGroups() : this.#groups;
+    const transactions = has(TRANSACTIONS_TOPIC) ? this.ensureTransactions() : this.#transactions;
     this.replicas.apply(image, changes);
     this.#fetchers.apply(image, changes);
     groups?.onMetadataUpdate(image, changes);
     if ([...changes.configs].some((key) => resourceOfKey(key).type === 'clientMetrics')) {
-      this.clientMetrics.onMetadataUpdate(image, changes);
+      this.ensureClientMetrics().onMetadataUpdate(image, changes);
     }
     transactions?.coordinator.onMetadataUpdate(image, changes);
-    (has(SHARE_STATE_TOPIC) ? this.share : this.#share)?.onMetadataUpdate(image, changes);
+    const share = has(SHARE_STATE_TOPIC) ? this.ensureShare() : this.#share;
+    share?.onMetadataUpdate(image, changes);
   }
 
   #updateCordons({ metadataVersion }: MetadataImage): void {

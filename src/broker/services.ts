@@ -81,16 +81,16 @@ export function createServices(context: ServicesContext): Services {
       return broker().producerIds;
     },
     get groups() {
-      return broker().groups;
+      return broker().ensureGroups();
     },
     get transactions() {
-      return broker().transactions;
+      return broker().ensureTransactions();
     },
     get clientMetrics() {
-      return broker().clientMetrics;
+      return broker().ensureClientMetrics();
     },
     get share() {
-      return broker().share;
+      return broker().ensureShare();
     },
     apiVersionManager: {
       apis: (listener, isOldClient) =>

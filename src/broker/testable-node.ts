@@ -14,7 +14,10 @@ export interface TestableNode {
   readonly nodeId: NodeId;
   readonly services: Services;
   readonly quorum: Pick<MetadataQuorum, 'metadata' | 'controller' | 'uncleanElections'>;
-  readonly brokerRole: Pick<BrokerRole, 'brokerEpoch' | 'groups' | 'transactions' | 'loadedShare'>;
+  readonly brokerRole: Pick<
+    BrokerRole,
+    'brokerEpoch' | 'ensureGroups' | 'ensureTransactions' | 'loadedShare'
+  >;
   readonly replicas: ReplicaManager;
   readonly logs: Pick<LogManager, 'dirs' | 'compactNow'>;
   readonly connections: Server['connections'];

@@ -449,7 +449,7 @@ test('the table has every request that the code sends', () => {
 });
 
 test('the topic for transactions never loses records to an unclean election', () => {
-  expect(cluster.broker(STEADY).brokerRole.transactions.coordinator.topic).toEqual({
+  expect(cluster.broker(STEADY).brokerRole.ensureTransactions().coordinator.topic).toEqual({
     name: TRANSACTIONS_TOPIC,
     numPartitions: 7,
     replicationFactor: 2,

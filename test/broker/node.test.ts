@@ -149,8 +149,8 @@ test('a node stops its parts one after the other, and closes its logs last', asy
     ['fetchers', ReplicaFetcherManager.prototype, 'stop'],
     ['connections to the controller', ControllerClient.prototype, 'close'],
     ['heartbeats', BrokerLifecycleManager.prototype, 'stop'],
-    ['group coordinator', brokerRole.groups, 'close'],
-    ['transaction coordinator', brokerRole.transactions.coordinator, 'close'],
+    ['group coordinator', brokerRole.ensureGroups(), 'close'],
+    ['transaction coordinator', brokerRole.ensureTransactions().coordinator, 'close'],
     ['connections to brokers', InterBrokerClient.prototype, 'close'],
     ['registration of the controller', ControllerRegistrationManager.prototype, 'stop'],
     ['metadata log', quorum.raftClient, 'close'],
@@ -176,7 +176,7 @@ test('after a bug, a node leads nothing, and does not flush its logs', async () 
   await expect(world.outcome(node.failed)).rejects.toThrow('a bug');
   expect(node.whyNotReady).toBe('This node has stopped after a failure.');
   expect(node.quorum.activeController).toBeUndefined();
-  expect(node.brokerRole.groups.partitions()).toEqual([]);
+  expect(node.brokerRole.ensureGroups().partitions()).toEqual([]);
   expect(closeReplicas).toHaveBeenCalled();
   await world.outcome(node.stop());
   expect(flushLogs).not.toHaveBeenCalled();
@@ -204,9 +204,9 @@ test('every part of a node that depends on the metadata gets a new image', async
   const listeners = {
     replicas: jest.spyOn(brokerRole.replicas, 'apply'),
     fetchers: jest.spyOn(ReplicaFetcherManager.prototype, 'apply'),
-    groups: jest.spyOn(brokerRole.groups, 'onMetadataUpdate'),
-    transactions: jest.spyOn(brokerRole.transactions.coordinator, 'onMetadataUpdate'),
-    clientMetrics: jest.spyOn(brokerRole.clientMetrics, 'onMetadataUpdate'),
+    groups: jest.spyOn(brokerRole.ensureGroups(), 'onMetadataUpdate'),
+    transactions: jest.spyOn(brokerRole.ensureTransactions().coordinator, 'onMetadataUpdate'),
+    clientMetrics: jest.spyOn(brokerRole.ensureClientMetrics(), 'onMetadataUpdate'),
     clientQuotas: jest.spyOn(ClientQuotas.prototype, 'onMetadataUpdate'),
     connectionQuotas: jest.spyOn(ConnectionQuotas.prototype, 'onMetadataUpdate'),
     counters: jest.spyOn(counters, 'onMetadataUpdate'),
@@ -271,9 +271,9 @@ test('a coordinator that is first used after the shutdown does not start', async
   await world.outcome(createTopics(node, [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC]));
   // The partitions of new topics open in the background.
   await world.advance(2000);
-  expect(node.brokerRole.groups.partitions()).toEqual([]);
-  expect(node.brokerRole.transactions.coordinator.partitions()).toEqual([]);
-  expect(node.brokerRole.share.coordinator.partitions()).toEqual([]);
+  expect(node.brokerRole.ensureGroups().partitions()).toEqual([]);
+  expect(node.brokerRole.ensureTransactions().coordinator.partitions()).toEqual([]);
+  expect(node.brokerRole.ensureShare().coordinator.partitions()).toEqual([]);
 });
 
 test('without recent heartbeats, only the sole voter is sure of its session', async () => {

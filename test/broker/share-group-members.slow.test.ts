@@ -96,7 +96,7 @@ test('start offsets and lags use the ends of all leaders, and a new coordinator 
 test('a new coordinator completes the initialization that the old one began', async () => {
   const { cluster, coordinator, write, heartbeat, offsets, killCoordinator } = await start();
   await write();
-  const persister = cluster.broker(coordinator()).brokerRole?.share.persister;
+  const persister = cluster.broker(coordinator()).brokerRole?.ensureShare().persister;
   if (persister === undefined) throw new Error('the coordinator is no broker');
   jest.spyOn(persister, 'initialize').mockReturnValue(new Promise(() => undefined));
   // The response does not wait forever.

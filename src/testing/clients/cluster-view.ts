@@ -58,9 +58,9 @@ export function findCoordinators(
 ): GroupCoordinator[] {
   const coordinators: GroupCoordinator[] = [];
   for (const { brokerRole } of nodes) {
-    const partition = brokerRole.groups.partitionFor(groupId);
+    const partition = brokerRole.ensureGroups().partitionFor(groupId);
     if (partition === undefined) continue;
-    const coordinator = brokerRole.groups.terms.get(partition);
+    const coordinator = brokerRole.ensureGroups().terms.get(partition);
     if (coordinator !== undefined) coordinators.push(coordinator);
   }
   return coordinators.sort((left, right) => right.leaderEpoch - left.leaderEpoch);

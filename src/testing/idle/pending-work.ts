@@ -101,7 +101,8 @@ function requireCoordinators(cluster: TestCluster, nodes: Nodes): RunningNodes {
     ({ nodeId }) => image.broker(nodeId)?.isFenced === false,
   );
   const areLoaded = unfencedNodes.every(
-    ({ brokerRole }) => brokerRole.groups.isLoaded && brokerRole.transactions.coordinator.isLoaded,
+    ({ brokerRole }) =>
+      brokerRole.ensureGroups().isLoaded && brokerRole.ensureTransactions().coordinator.isLoaded,
   );
   if (unfencedNodes.length === 0 || !areLoaded) {
     throw new NotReadyError('a coordinator is still loading');

@@ -31,9 +31,11 @@ type MapValue<Entries> = Entries extends ReadonlyMap<number, infer Value> ? Valu
  * The coordinator of one partition of `__consumer_offsets`. Its `decider` has the state and the
  * rules, and its `runner` writes the decisions and runs the timers.
  */
-export type GroupCoordinator = MapValue<BrokerRole['groups']['terms']>;
+export type GroupCoordinator = MapValue<ReturnType<BrokerRole['ensureGroups']>['terms']>;
 /** The coordinator of one partition of `__transaction_state`, also a `decider` and a `runner`. */
-export type TransactionCoordinator = MapValue<BrokerRole['transactions']['coordinator']['terms']>;
+export type TransactionCoordinator = MapValue<
+  ReturnType<BrokerRole['ensureTransactions']>['coordinator']['terms']
+>;
 
 /** A coordinator with the current time of its node. Each node has its own monotonic time. */
 type WithTime<Coordinator> = Coordinator & { readonly nowMs: MonotonicMs };
@@ -78,12 +80,12 @@ export class RunningNodes {
   }
 
   get groupCoordinators(): WithTime<GroupCoordinator>[] {
-    return this.brokers.flatMap((node) => listWithTime(node, node.brokerRole.groups.terms));
+    return this.brokers.flatMap((node) => listWithTime(node, node.brokerRole.ensureGroups().terms));
   }
 
   get transactionCoordinators(): WithTime<TransactionCoordinator>[] {
     return this.brokers.flatMap((node) =>
-      listWithTime(node, node.brokerRole.transactions.coordinator.terms),
+      listWithTime(node, node.brokerRole.ensureTransactions().coordinator.terms),
     );
   }
 

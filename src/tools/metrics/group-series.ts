@@ -29,7 +29,7 @@ export function* addGroupSeries(
   const snapshot = new CommitSnapshot(image);
   const countsByState = new Map<string, number>();
   // A term is this broker's leadership of one partition of `__consumer_offsets`, with its groups.
-  for (const { decider, runner } of [...node.brokerRole.groups.terms.values()]) {
+  for (const { decider, runner } of [...node.brokerRole.ensureGroups().terms.values()]) {
     if (runner.phase !== 'leading') continue;
     const { state, live: liveGroups } = decider;
     // Iterate over a copy, or a group that is deleted and created meanwhile would appear twice.
@@ -87,7 +87,8 @@ const toStateKey = (type: GroupType, state: string): string => `${type} ${state}
 export function* addTransactionSeries(out: Exposition, { brokerRole, services }: KafkaNode): Steps {
   const nowMs = services.clock.wallMs();
   let oldestStartMs: number = nowMs;
-  for (const { decider, runner } of [...brokerRole.transactions.coordinator.terms.values()]) {
+  const { terms } = brokerRole.ensureTransactions().coordinator;
+  for (const { decider, runner } of [...terms.values()]) {
     if (runner.phase !== 'leading') continue;
     for (const transaction of decider.context.state.all()) {
       const { status, startedAtMs } = transaction;

@@ -45,7 +45,7 @@ test('members get partitions at once, share them, and are removed when their ses
   await group.node.world.advance(45_000);
   expect(await group.describe()).toMatchObject({ groupState: 'Empty', members: [] });
   const { rebalances } =
-    group.node.node.brokerRole?.groups.terms.get(0)?.decider.timelineOf(groupId) ?? {};
+    group.node.node.brokerRole?.ensureGroups().terms.get(0)?.decider.timelineOf(groupId) ?? {};
   expect(rebalances?.map(({ kind, result }) => [kind, result?.members])).toEqual([
     ['member_joined', 1],
     ['member_joined', 2],

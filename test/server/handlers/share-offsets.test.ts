@@ -33,7 +33,10 @@ test('added partitions start at 0, and a topic that is created again gets new st
 
   await group.node.ask(DeleteTopics, 5, { topicNames: ['t'], timeoutMs: 1000 });
   expect(partitionsOf(await group.heartbeat('A', 4))).toEqual([]);
-  const stored = group.node.node.brokerRole?.groups.terms.get(0)?.decider.share.find(groupId);
+  const stored = group.node.node.brokerRole
+    ?.ensureGroups()
+    .terms.get(0)
+    ?.decider.share.find(groupId);
   expect(stored?.topics.size).toBe(0);
   await group.node.createTopic('t');
   await group.write(1);
@@ -277,7 +280,7 @@ test('the lag omits finished records, and each partition reports its own error',
 
 test('share groups without a state topic get new images, and close with the node', async () => {
   const whole = await WholeNode.start();
-  const { share } = whole.node.brokerRole;
+  const share = whole.node.brokerRole.ensureShare();
   const [update, close] = [jest.spyOn(share, 'onMetadataUpdate'), jest.spyOn(share, 'close')];
   await whole.createTopic('t', { 'retention.ms': '1000' });
   expect(update.mock.calls.map(([, { configs }]) => configs.size)).toContain(1);

@@ -4,7 +4,7 @@ import { ClusterView } from '../../../src/testing/clients/cluster-view';
 function createNode(leaderEpoch: number, offset: bigint): TestableNode {
   const decider = { state: { offsets: { get: () => ({ offset }) } } };
   const groups = { partitionFor: () => 0, terms: new Map([[0, { leaderEpoch, decider }]]) };
-  return { brokerRole: { groups } } as unknown as TestableNode;
+  return { brokerRole: { ensureGroups: () => groups } } as unknown as TestableNode;
 }
 
 test('the committed offset comes from the newest coordinator', () => {

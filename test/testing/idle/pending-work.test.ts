@@ -446,7 +446,9 @@ describe('unavailable nodes', () => {
 
   test('nothing is idle while a coordinator is loading, unless its node is fenced', async () => {
     const broker = await start({ nodes: 2, topics: [], settings });
-    const { groups, transactions } = getNode(broker, 2).brokerRole;
+    const { brokerRole } = getNode(broker, 2);
+    const groups = brokerRole.ensureGroups();
+    const transactions = brokerRole.ensureTransactions();
     const areGroupsLoaded = jest.spyOn(groups, 'isLoaded', 'get').mockReturnValue(false);
     await broker.expectBusy(LOADING);
     areGroupsLoaded.mockRestore();

@@ -77,7 +77,7 @@ function setUp(overrides: Partial<TestCluster> = {}) {
     nodeId,
     quorum: { metadata: { image } },
     replicas: { all: () => [{ topic: 't', index: 0, isLeader: nodeId === 2, log, registration }] },
-    brokerRole: { groups: { terms: new Map() } },
+    brokerRole: { ensureGroups: () => ({ terms: new Map() }) },
     services: { clock: platform.clock, settings: new Map([['connections.max.idle.ms', 100]]) },
     connections: ['broker', 'controller'].map((listenerType) => ({
       session: { listenerType },

@@ -467,7 +467,9 @@ test('each part says when it is not ready, also on the second node', async () =>
   const [, log] = listLogs(broker);
   invariant(node !== undefined && log !== undefined, 'two nodes are running');
   expect(node.services.share.coordinator).toBeDefined();
-  const { groups, transactions, loadedShare: share } = node.brokerRole;
+  const groups = node.brokerRole.ensureGroups();
+  const transactions = node.brokerRole.ensureTransactions();
+  const share = node.brokerRole.loadedShare;
   invariant(share !== undefined, 'the first use has loaded the code of share groups');
 
   /** Asks the parts while `value` hides a getter of the object's class. */

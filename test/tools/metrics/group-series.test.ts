@@ -11,7 +11,7 @@ test('a subscription to many missing topics is not looked up in one step', () =>
     live: { find: () => group, rebalances: { countsOf: () => ({}) } },
   };
   const terms = new Map([[0, { decider, runner: { phase: 'leading' } }]]);
-  const node = { brokerRole: { groups: { terms } } } as unknown as KafkaNode;
+  const node = { brokerRole: { ensureGroups: () => ({ terms }) } } as unknown as KafkaNode;
   const topicByName = jest.fn();
   const out = new Exposition({ includesPartitions: true, maxBytes: Infinity });
   const steps = addGroupSeries(out, node, { topicByName } as unknown as MetadataImage);

@@ -52,7 +52,7 @@ export class GroupsPart implements StatePart<SavedGroups> {
   ) {}
 
   findBlocker(): Blocker {
-    const node = this.nodes.brokers.find(({ brokerRole }) => !brokerRole.groups.isLoaded);
+    const node = this.nodes.brokers.find(({ brokerRole }) => !brokerRole.ensureGroups().isLoaded);
     return node && `node ${node.nodeId} is loading its groups`;
   }
 
@@ -155,7 +155,7 @@ function listMemberTimers(timers: NamedTimers): { name: string; deadlineMs: Mono
 function abortOffsetTransactions(nodes: RunningNodes): Promise<unknown>[] {
   const writes: Promise<unknown>[] = [];
   for (const { brokerRole, replicas } of nodes.brokers) {
-    const { groups } = brokerRole;
+    const groups = brokerRole.ensureGroups();
     for (const index of groups.partitions()) {
       const producers = replicas.get(OFFSETS_TOPIC, index)?.log?.activeProducers() ?? [];
       for (const producer of producers.filter(isInTransaction)) {

@@ -38,7 +38,7 @@ export class TransactionsPart implements StatePart<undefined> {
 
   findBlocker(): Blocker {
     const node = this.nodes.brokers.find(
-      ({ brokerRole }) => !brokerRole.transactions.coordinator.isLoaded,
+      ({ brokerRole }) => !brokerRole.ensureTransactions().coordinator.isLoaded,
     );
     if (node !== undefined) return `node ${node.nodeId} is loading its transactions`;
     const transaction = this.nodes.unfinishedTransactions.find(isEnding);
