@@ -9,7 +9,7 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { cacheDir, installOnce } from '../compat-tests/support/cache';
 import { temporaryDir } from '../compat-tests/support/ottla';
-import { isInstalled, runOrThrow, Server } from '../compat-tests/support/process';
+import { describeExit, isInstalled, runOrThrow, Server } from '../compat-tests/support/process';
 import { METADATA_ERROR_AT, metadataFrame } from './frames';
 import { installCopy, removeCaches } from './installed-copy';
 import { type Counts, checkCounts, WITH_CONSOLE } from './instruction-limits';
@@ -169,8 +169,10 @@ class Counter {
     return new Server('valgrind', [...tool, ...options, NODE, ...REPEATABLE, ...args], env);
   }
 
-  #totalOf({ exitCode, output }: Server): number {
-    if (exitCode !== 0) throw new Error(`the process exited with ${exitCode}:\n${output}`);
+  #totalOf(server: Server): number {
+    if (server.exitCode !== 0) {
+      throw new Error(`the process ended with ${describeExit(server)}:\n${server.output}`);
+    }
     return this.#total('');
   }
 

@@ -2,7 +2,9 @@
  * `npm run bench -- --hostile` sends hostile requests to a real process, while a healthy client
  * writes to it. The fuzzer counts work; this sees what counters cannot, such as hash collisions.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { describeExit } from '../../compat-tests/support/process';
 import { cpuSeconds, peakMebibytes, resetPeakMemory } from '../resource-usage';
 import {
   type Attack,
@@ -112,7 +114,7 @@ async function measureAttack(
   const peak = peakMebibytes(pid);
   if (Number.isNaN(peak)) {
     await server.ended;
-    const fault = `the broker crashed with exit code ${server.exitCode}`;
+    const fault = `the broker crashed with ${describeExit(server)}`;
     return { lines: [...lines, logTail(broker)], faults: [fault], isUsable: false };
   }
   const extraMs = waits.longestMs - usual.medianMs;

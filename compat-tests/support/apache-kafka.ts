@@ -11,7 +11,14 @@ import { freePort } from './free-port';
 import { JavaTools } from './java-tools';
 import { findMaven } from './maven';
 import { temporaryDir } from './ottla';
-import { isInstalled, type RunOptions, requireSuccess, runOrThrow, Server } from './process';
+import {
+  describeExit,
+  isInstalled,
+  type RunOptions,
+  requireSuccess,
+  runOrThrow,
+  Server,
+} from './process';
 import { TEST_TIMEOUT_MS } from './timeout';
 import { until } from './until';
 
@@ -253,8 +260,9 @@ export async function waitForPort(port: number, server: Server, intervalMs = 100
       });
       socket.once('error', () => resolve(false));
     });
-    const hasEnded = server.exitCode !== null || server.signalCode !== null;
-    if (!isOpen && hasEnded) throw new Error(`the server ended:\n${server.output}`);
+    if (!isOpen && server.hasEnded) {
+      throw new Error(`the server ended with ${describeExit(server)}:\n${server.output}`);
+    }
     return isOpen;
   };
   await until(attempt, { timeoutMs: TEST_TIMEOUT_MS, intervalMs });

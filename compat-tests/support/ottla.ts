@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { runOrThrow, Server } from './process';
+import { describeExit, runOrThrow, Server } from './process';
 
 export const COMMAND = resolve(__dirname, '../../dist/ottla.js');
 
@@ -36,7 +36,7 @@ export function watchForCrash(server: Server): Server {
   void server.ended.then(() => {
     const { exitCode, signalCode, output } = server;
     if (exitCode !== BUG && !FATAL_SIGNALS.includes(signalCode ?? '')) return;
-    crashes.push(`ottla crashed with ${signalCode ?? `exit code ${exitCode}`}:\n${output}`);
+    crashes.push(`ottla crashed with ${describeExit(server)}:\n${output}`);
   });
   return server;
 }

@@ -2,7 +2,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 
 export interface Finished {
+  /** It is null if a signal has ended the process. */
   readonly exitCode: number | null;
+  /** It is present only if a signal has ended the process. */
+  readonly signalCode?: NodeJS.Signals;
   readonly stdout: string;
   readonly stderr: string;
 }
@@ -40,9 +43,10 @@ export function run(
       clearTimeout(timer);
       reject(error);
     });
-    child.on('close', (exitCode) => {
+    child.on('close', (exitCode, signalCode) => {
       clearTimeout(timer);
-      resolve({ exitCode, stdout: `${Buffer.concat(stdout)}`, stderr: `${Buffer.concat(stderr)}` });
+      const output = { stdout: `${Buffer.concat(stdout)}`, stderr: `${Buffer.concat(stderr)}` };
+      resolve(signalCode === null ? { exitCode, ...output } : { exitCode, signalCode, ...output });
     });
     child.stdin.end(input);
   });
@@ -65,7 +69,12 @@ export function requireSuccess(
 ): Finished {
   if (finished.exitCode === 0) return finished;
   const printed = `${finished.stdout}\n${finished.stderr}`.trim();
-  throw new Error(`${program} ${args.join(' ')} ended with ${finished.exitCode}:\n${printed}`);
+  throw new Error(`${program} ${args.join(' ')} ended with ${describeExit(finished)}:\n${printed}`);
+}
+
+/** Names the signal that has ended a process, or else its exit code. */
+export function describeExit({ exitCode, signalCode }: Finished | Server): string {
+  return signalCode ?? `exit code ${exitCode}`;
 }
 
 /** Returns whether a program is on the PATH. */
@@ -150,6 +159,11 @@ export class Server {
     return this.#child.signalCode;
   }
 
+  /** Use this instead of `exitCode`, which stays null if a signal has ended the process. */
+  get hasEnded(): boolean {
+    return this.exitCode !== null || this.signalCode !== null;
+  }
+
   /** Resolves when the output matches. Rejects if the process ends before that. */
   until(pattern: RegExp, timeoutMs = 120_000): Promise<RegExpExecArray> {
     return new Promise((resolve, reject) => {
@@ -172,9 +186,8 @@ export class Server {
       this.#child.stderr?.on('data', look);
       void this.#ended.then(() => {
         stop();
-        reject(
-          new Error(`the server ended with ${this.exitCode} before ${pattern}:\n${this.#output}`),
-        );
+        const exit = describeExit(this);
+        reject(new Error(`the server ended with ${exit} before ${pattern}:\n${this.#output}`));
       });
       look();
     });

@@ -55,7 +55,7 @@ test('the command exits with code 70 and an explanation, and the next start has 
   await createDamagedDir();
   const node = await place.start('--port', '0');
   await expect(produce(kafkaAt(`127.0.0.1:${portOf(node)}`), 'second', 'third')).rejects.toThrow();
-  await eventually(() => node.exitCode !== null);
+  await eventually(() => node.hasEnded);
   expect(node.exitCode).toBe(70);
   expect(node.stderr).toMatch(/^ottla: stopped because of a bug: InvariantError: offsets/m);
   const errors = logLines(node).filter(({ level }) => level === 'error');

@@ -4,7 +4,7 @@ import { appendFileSync } from 'node:fs';
 import { freePorts } from '../../support/free-port';
 import { LocalCluster, type LocalNode } from '../../support/local-cluster';
 import { COMMAND, commonOptions, stressOptions } from '../../support/ottla';
-import { Server } from '../../support/process';
+import { describeExit, Server } from '../../support/process';
 import { type ListenerProxy, Network } from './network';
 import type { Report } from './report';
 
@@ -76,8 +76,7 @@ export class ChaosCluster {
     const server = this.local.server(nodeId);
     await this.local.stopNode(nodeId);
     if (server.exitCode === 0) return;
-    const status = server.signalCode ?? server.exitCode;
-    this.#report.addViolation(`node ${nodeId} did not shut down cleanly: ${status}`);
+    this.#report.addViolation(`node ${nodeId} did not shut down cleanly: ${describeExit(server)}`);
   }
 
   async stop(): Promise<void> {

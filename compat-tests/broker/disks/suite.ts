@@ -101,7 +101,7 @@ async function unmountedDisk(place: Disks): Promise<void> {
   // A tmpfs loses its files when it is unmounted. So an empty one hides it instead.
   await runAsRoot('mount', '-t', 'tmpfs', 'tmpfs', small);
   try {
-    await rejects(start(plain, small), /ended with 2.*A log directory is missing: t-1/s);
+    await rejects(start(plain, small), /ended with exit code 2.*A log directory is missing: t-1/s);
     deepStrictEqual(readdirSync(small), []);
   } finally {
     await runAsRoot('umount', '--lazy', small);

@@ -144,7 +144,7 @@ export const suite: SharedBrokerSuite = {
           ...['-b', bootstrapServers, '-C', '-t', unique('missing'), '-e'],
           ...['-X', 'allow.auto.create.topics=false'],
         ]);
-        ok(exitCode !== 0);
+        ok(exitCode !== 0 && exitCode !== null, stderr);
         ok(/Unknown topic or partition/i.test(stderr), stderr);
       },
     },

@@ -49,7 +49,7 @@ async function survivesAKill(server: string, root: string): Promise<void> {
       `expected that ${what}\n${survivor.output.replaceAll('counted\n', '').slice(-5000)}`;
     const attempt = async (): Promise<boolean> => {
       if (await isTrue()) return true;
-      if (survivor.exitCode !== null) throw new Error(describeTimeout());
+      if (survivor.hasEnded) throw new Error(describeTimeout());
       if (isWriting) {
         await producer.send({ topic: 'words', messages: WORDS.map((value) => ({ value })) });
         rounds++;

@@ -66,7 +66,8 @@ class Deployment {
     let failure: unknown = '';
     const describeTimeout = () => `expected that ${what} ${failure}\n${this.output.slice(-5000)}`;
     const attempt = async (): Promise<boolean> => {
-      if (this.#application?.exitCode !== null) throw new Error(describeTimeout());
+      if (this.#application === undefined || this.#application.hasEnded)
+        throw new Error(describeTimeout());
       try {
         return await isTrue();
       } catch (error) {

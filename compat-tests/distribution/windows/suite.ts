@@ -81,11 +81,11 @@ async function wine(dir: string, ...command: readonly string[]): Promise<string>
   const file = join(dir, 'output.txt');
   const args = ['-c', `exec ${WITHOUT_ASLR} wine "$@" >"$0" 2>&1 </dev/null`, file, ...command];
   const options = { cwd: join(dir, 'project'), env: wineEnv(dir), timeoutMs: TIMEOUT_MS };
-  const { exitCode } = await run('sh', args, options).catch((error: Error) => {
+  const finished = await run('sh', args, options).catch((error: Error) => {
     throw new Error(`${error.message}\n${readFileSync(file, 'utf8')}`);
   });
   const stdout = readFileSync(file, 'utf8');
-  return requireSuccess({ exitCode, stdout, stderr: '' }, 'wine', command).stdout;
+  return requireSuccess({ ...finished, stdout, stderr: '' }, 'wine', command).stdout;
 }
 
 /** Ends only the processes that use this directory. It fails if there are none. */

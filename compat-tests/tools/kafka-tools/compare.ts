@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { finishedKafkaTool, stopKafkaTools } from '../../support/apache-kafka';
 import { LocalCluster } from '../../support/local-cluster';
 import { COMMAND, temporaryDir } from '../../support/ottla';
-import { type Finished, run } from '../../support/process';
+import { describeExit, type Finished, run } from '../../support/process';
 
 const CLASSES: Readonly<Record<string, string>> = {
   'kafka-acls': 'org.apache.kafka.tools.AclCommand',
@@ -119,11 +119,13 @@ async function differencesIn(row: Row, wordsFor: (who: string) => string[]): Pro
 }
 
 /** `at` is the first line that differs. */
-function report(who: string, { exitCode, stdout, stderr }: Finished, at = 0): string {
+function report(who: string, finished: Finished, at = 0): string {
+  const { stdout, stderr } = finished;
   const first = Math.max(at, 0);
   const lines = JSON.stringify(stdout.split('\n').slice(first, first + 4));
   return (
-    `${who} ended with ${exitCode}, and printed from line ${first + 1} on: ${lines}\n` +
+    `${who} ended with ${describeExit(finished)}.\n` +
+    `  It printed from line ${first + 1} on: ${lines}\n` +
     `  Standard error: ${JSON.stringify(stderr.slice(0, 300))}`
   );
 }

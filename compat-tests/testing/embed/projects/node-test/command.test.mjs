@@ -40,7 +40,7 @@ test('a broker that the command starts takes a record, returns it and stops', as
   try {
     const [line] = await Promise.race([
       once(createInterface({ input: server.stdout }), 'line'),
-      exit.then(([code]) => assert.fail(`ottla start ended with exit code ${code}`)),
+      exit.then(([code, signal]) => assert.fail(`ottla start ended with ${signal ?? code}`)),
     ]);
     const brokers = [JSON.parse(line).bootstrapServers];
     assert.strictEqual(await roundTrip(new Kafka({ brokers, logLevel: logLevel.NOTHING })), 'one');

@@ -52,8 +52,9 @@ if (isWindows) {
     await running.ready();
     await eventually(() => {
       running.child.send('SIGINT', () => undefined);
-      return running.child.exitCode !== null;
+      return running.hasEnded();
     });
+    assert.equal(running.child.signalCode, null);
     assert.notEqual((await running.ended).exitCode, 0);
   });
 }

@@ -38,14 +38,20 @@ export function ottla(t, args, options = {}) {
     });
   }
   const ended = once(child, 'close').then(([exitCode]) => ({ exitCode, ...output }));
+  // The exit code stays null if a signal has ended the process.
+  const hasEnded = () => child.exitCode !== null || child.signalCode !== null;
   return {
     child,
     output,
     ended,
+    hasEnded,
     /** The first line of the output, as JSON. */
     async ready() {
-      await eventually(() => output.stdout.includes('\n') || child.exitCode !== null);
-      if (child.exitCode !== null) throw new Error((await ended).stderr);
+      await eventually(() => output.stdout.includes('\n') || hasEnded());
+      if (hasEnded()) {
+        const { stderr } = await ended;
+        throw new Error(`ottla ended with ${child.signalCode ?? child.exitCode}:\n${stderr}`);
+      }
       return JSON.parse(output.stdout);
     },
     interrupt: () => (isWindows ? child.send('SIGBREAK') : child.kill('SIGINT')),
