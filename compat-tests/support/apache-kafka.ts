@@ -125,9 +125,7 @@ export async function missingJars(
     const args = ['-q', '-B', 'dependency:copy-dependencies', '-DoutputDirectory=libs'];
     await runOrThrow(await findMaven(), args, { cwd: dir, timeoutMs: 600_000 });
   } catch (error) {
-    // The command is in the first line, and Maven's reason in the second.
-    const reason = errorMessage(error).split('\n').slice(0, 2).join(' ');
-    return `${artifacts[0]?.[1]} could not be fetched: ${reason}`;
+    return `${artifacts[0]?.[1]} could not be fetched: ${errorMessage(error)}`;
   }
   writeFileSync(join(dir, 'complete'), '');
   return undefined;

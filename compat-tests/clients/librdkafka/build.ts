@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, homedir } from 'node:os';
 import { join, parse, resolve } from 'node:path';
+import { errorMessage } from '../../../src/base/system-error';
 import { KAFKA_VERSION } from '../../support/apache-kafka';
 import { neededSettings } from '../../support/docs';
 import { type Finished, isInstalled, run, runOrThrow } from '../../support/process';
@@ -66,7 +67,7 @@ export async function missingTests(): Promise<string | undefined> {
   try {
     if (!hasLibrary) await fetchSources();
   } catch (error) {
-    return `${PACKAGE} ${VERSION} could not be fetched: ${firstLine(error)}`;
+    return `${PACKAGE} ${VERSION} could not be fetched: ${errorMessage(error)}`;
   }
   if (!hasLibrary) await buildLibrary();
   await buildTests();
@@ -251,8 +252,4 @@ async function buildTests(): Promise<void> {
       cwd: tests,
     },
   );
-}
-
-function firstLine(error: unknown): string {
-  return (error instanceof Error ? error.message : String(error)).split('\n')[0] ?? '';
 }

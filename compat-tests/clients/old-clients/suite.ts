@@ -81,7 +81,7 @@ async function install(): Promise<string | undefined> {
     const args = ['install', '--ignore-scripts', '--omit=optional', '--no-audit'];
     await runOrThrow('npm', args, { cwd: home, timeoutMs: 600_000 });
   } catch (error) {
-    return `the clients could not be installed: ${errorMessage(error).split('\n')[0]}`;
+    return `the clients could not be installed: ${errorMessage(error)}`;
   }
   writeFileSync(join(home, 'complete'), '');
   return undefined;

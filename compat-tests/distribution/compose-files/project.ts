@@ -2,7 +2,7 @@
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { dockerArgsToEmpty } from '../../support/mounted-dir';
-import { run, runOrThrow } from '../../support/process';
+import { describeExit, run, runOrThrow } from '../../support/process';
 import { until, untilNoError } from '../../support/until';
 import { type Outcome, type Task, useClusters } from './client';
 import {
@@ -271,7 +271,9 @@ export class Project {
     const cwd = dirname(this.#file);
     const all = [...first, '--project-name', this.#name, '--file', this.#file, ...args];
     const finished = await run(program, all, { cwd, env: { PWD: cwd }, timeoutMs: TIMEOUT_MS });
-    if (finished.exitCode !== 0) throw new Error(finished.stderr.trim().split('\n').at(-1));
+    if (finished.exitCode !== 0) {
+      throw new Error(`${program} ended with ${describeExit(finished)}: ${finished.stderr.trim()}`);
+    }
     return finished;
   }
 }

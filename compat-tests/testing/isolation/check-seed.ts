@@ -88,5 +88,5 @@ function toVerdict(result: TestResult | undefined): string {
   const errors = result.failureMessages;
   if (errors.every((error) => error.includes('This failure is planned'))) return 'failed';
   if (errors.every((error) => error.includes('setup that runs only once'))) return 'refused';
-  return `broken: ${errors.map((error) => error.split('\n')[0]).join(', ')}`;
+  return `broken: ${errors.join('\n')}`;
 }
