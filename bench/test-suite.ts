@@ -2,14 +2,16 @@
  * Measures what a user waits for: the start of a broker, and then the tests in ten-tests.js.
  * README.md defines the figures.
  */
+
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { missingKafka, waitForPort } from '../compat-tests/support/apache-kafka';
-import { cacheDir, installOnce } from '../compat-tests/support/cache';
+import { cacheDir } from '../compat-tests/support/cache';
 import { freePort } from '../compat-tests/support/free-port';
+import { buildGoProgram } from '../compat-tests/support/go';
 import { temporaryDir } from '../compat-tests/support/ottla';
-import { isInstalled, runOrThrow, Server } from '../compat-tests/support/process';
+import { runOrThrow, Server } from '../compat-tests/support/process';
 import { installCopy } from './installed-copy';
 import { median } from './median';
 import { printLine } from './report';
@@ -115,10 +117,10 @@ async function runTests(
   return { startMs: Number(beganAtMs) - startedAtMs, totalMs };
 }
 
-async function missingKfake(): Promise<string | undefined> {
-  if (!(await isInstalled('go'))) return 'Go is not installed';
-  return installOnce('kfake', KFAKE_DIR, async () => {
-    const options = { cwd: KFAKE_SOURCE, timeoutMs: TIMEOUT_MS };
-    await runOrThrow('go', ['build', '-buildvcs=false', '-o', KFAKE_PROGRAM], options);
+function missingKfake(): Promise<string | undefined> {
+  return buildGoProgram('kfake', {
+    sourceDir: KFAKE_SOURCE,
+    file: KFAKE_PROGRAM,
+    isOptimized: true,
   });
 }

@@ -1,4 +1,5 @@
 /** The Kafka modules of Testcontainers, with only the name of the image changed. */
+
 import { deepStrictEqual, match, strictEqual } from 'node:assert';
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
@@ -7,7 +8,8 @@ import { kafkaJars, missingJars, missingKafka, QUICK_JVM } from '../../support/a
 import { cacheDir, installOnce } from '../../support/cache';
 import { createCa, createCertificate, openssl } from '../../support/certificates';
 import { confluentPython, missingConfluentKafka } from '../../support/confluent-kafka';
-import { isInstalled, requireSuccess, runOrThrow } from '../../support/process';
+import { buildGoProgram } from '../../support/go';
+import { requireSuccess, runOrThrow } from '../../support/process';
 import { NEW_NODE } from '../../testing/embed/examples';
 import { missingNode, nodeProgram } from '../../testing/embed/node-versions';
 import { QUIET_ENV, ROOT } from '../../testing/embed/project';
@@ -200,15 +202,6 @@ function goDir(): string {
 }
 
 function missingGoProgram(): Promise<string | undefined> {
-  return installOnce('Testcontainers for Go', goDir(), async () => {
-    if (!(await isInstalled('go'))) throw new Error('Go is missing');
-    // Without optimizations and debug information, the compiler needs less time.
-    const quickly = ['-gcflags=all=-N -l -dwarf=false', '-ldflags=-s -w', '-buildvcs=false'];
-    const args = ['build', ...quickly, '-o', join(goDir(), 'program')];
-    await runOrThrow('go', args, {
-      cwd: join(PROGRAMS, 'go'),
-      env: { CGO_ENABLED: '0' },
-      timeoutMs,
-    });
-  });
+  const program = { sourceDir: join(PROGRAMS, 'go'), file: join(goDir(), 'program') };
+  return buildGoProgram('Testcontainers for Go', program);
 }

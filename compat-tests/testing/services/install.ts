@@ -1,10 +1,12 @@
 /** Installs the frameworks that only long tests need. */
+
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheDir, installOnce } from '../../support/cache';
 import { confluentPython, missingConfluentKafka } from '../../support/confluent-kafka';
-import { isInstalled, runOrThrow } from '../../support/process';
+import { buildGoProgram } from '../../support/go';
+import { runOrThrow } from '../../support/process';
 
 const PYTHON_PACKAGES = [
   'faststream==0.7.8',
@@ -45,12 +47,5 @@ export const missingPythonFrameworks = async () =>
     await runOrThrow(confluentPython, [...install, ...PYTHON_PACKAGES], { timeoutMs });
   });
 
-export async function missingGoHost(): Promise<string | undefined> {
-  if (!(await isInstalled('go'))) return 'Go is not installed';
-  return installOnce('the Go clients', GO_DIR, async () => {
-    // Without optimizations and debug information, the compiler needs less time.
-    const quickly = ['-gcflags=all=-N -l -dwarf=false', '-ldflags=-s -w', '-buildvcs=false'];
-    const options = { cwd: GO_SOURCE, env: { CGO_ENABLED: '0' }, timeoutMs };
-    await runOrThrow('go', ['build', ...quickly, '-o', GO_HOST], options);
-  });
-}
+export const missingGoHost = () =>
+  buildGoProgram('the Go clients', { sourceDir: GO_SOURCE, file: GO_HOST });

@@ -1,10 +1,12 @@
 /** Installs the serializers into the cache directory, and says how their programs run. */
+
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { cacheDir, installOnce } from '../../../support/cache';
 import { confluentPython, missingConfluentKafka } from '../../../support/confluent-kafka';
-import { isInstalled, runOrThrow } from '../../../support/process';
+import { buildGoProgram } from '../../../support/go';
+import { runOrThrow } from '../../../support/process';
 import { NEW_NODE } from '../../../testing/embed/examples';
 import { missingNode, nodeProgram } from '../../../testing/embed/node-versions';
 import { ROOT } from '../../../testing/embed/project';
@@ -47,13 +49,7 @@ export const missingNodePackages = async () =>
   });
 
 export const missingGo = () =>
-  installOnce('franz-go', go, async () => {
-    if (!(await isInstalled('go'))) throw new Error('Go is missing');
-    // Without optimizations and debug information, the compiler needs less time.
-    const quickly = ['-gcflags=all=-N -l -dwarf=false', '-ldflags=-s -w', '-buildvcs=false'];
-    const options = { cwd: GO_SOURCE, env: { CGO_ENABLED: '0' }, timeoutMs };
-    await runOrThrow('go', ['build', ...quickly, '-o', join(go, 'program')], options);
-  });
+  buildGoProgram('franz-go', { sourceDir: GO_SOURCE, file: join(go, 'program') });
 
 /** Writes Python's classes and a file with descriptors into `dir`, and returns that file. */
 export async function compileProtobuf(dir: string): Promise<string> {
