@@ -1,6 +1,6 @@
 import { closeSync, existsSync, openSync, readdirSync, writeFileSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
 import { Kafka, logLevel } from 'kafkajs';
+import { hasIpv6, skipWithoutIpv6 } from '../support/skip';
 import { sampleVariants } from '../support/variants';
 import { isOpen, logLines, portOf, readyOf, Sandbox } from './command';
 
@@ -10,9 +10,6 @@ beforeEach(() => {
 });
 afterEach(() => place.end());
 
-const hasIpv6 = Object.values(networkInterfaces()).some((addresses) =>
-  addresses?.some(({ address }) => address === '::1'),
-);
 const kafkaAt = (address: string): Kafka =>
   new Kafka({ brokers: [address], logLevel: logLevel.NOTHING });
 
@@ -107,8 +104,7 @@ describe('ottla start', () => {
     expect(ready.advertised).toEqual(['outside.example:1234']);
   });
 
-  test('prints an IPv6 address in brackets', async () => {
-    if (!hasIpv6) return;
+  skipWithoutIpv6.test('prints an IPv6 address in brackets', async () => {
     const server = await place.start('--memory', '--port', '0', '--host', '::1');
     expect(server.stdout).toMatch(/^ottla ready on \[::1\]:\d+\n$/);
   });

@@ -1,5 +1,6 @@
 /** The only way to skip a test. The reporter prints the reasons at the end of a run. */
 import { existsSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
 
 interface Definitions {
   readonly test: jest.It;
@@ -30,6 +31,12 @@ export const skipUnlessLinux = (reason: string): Definitions =>
 
 /** Only Linux has /proc, and a sandbox can hide it there too. */
 export const skipWithoutProc = skipIf(!existsSync('/proc/self'), 'this system has no /proc');
+
+export const hasIpv6 = Object.values(networkInterfaces()).some((addresses) =>
+  addresses?.some(({ address }) => address === '::1'),
+);
+
+export const skipWithoutIpv6 = skipIf(!hasIpv6, 'this machine has no IPv6');
 
 /** Jest has no field for the reason, so it becomes a part of the name. */
 function addReason(skip: jest.It | jest.Describe, reason: string) {

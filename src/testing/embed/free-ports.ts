@@ -23,19 +23,19 @@ const claimsByNetwork = new WeakMap<Network, ListeningSocket[]>();
  * later. Rejects with an OperatorError if too few are free.
  */
 export async function claimFreePorts(
-  { network, random }: Platform,
+  platform: Platform,
   count: number,
   fixedPorts: readonly number[] = [],
 ): Promise<number[]> {
   const ports: number[] = [];
-  const firstPair = random.below(PAIR_COUNT);
+  const firstPair = platform.random.below(PAIR_COUNT);
   for (let attempt = 0; ports.length < count; attempt++) {
     if (attempt === PAIR_COUNT) {
       throw new OperatorError(`There is no free port from ${FIRST_PORT} to ${LAST_PORT}.`);
     }
     const port = FIRST_PORT + 2 * ((firstPair + attempt) % PAIR_COUNT);
     if (fixedPorts.includes(port) || fixedPorts.includes(port + 1)) continue;
-    if (await tryToClaim(network, port)) ports.push(port);
+    if (await tryToClaim(platform, port)) ports.push(port);
   }
   return ports;
 }
@@ -54,8 +54,8 @@ export async function isPortAvailable({ network }: Platform, port: number): Prom
       const probe = await network.listen({ host, port }, rejectConnection);
       await probe.close();
     } catch (error) {
+      if (isPortTaken(error)) return false;
       const code = systemErrorCode(error);
-      if (code === 'EADDRINUSE' || code === 'EACCES') return false;
       // A listener also works on a machine without IPv6.
       if (code !== 'EADDRNOTAVAIL' && code !== 'EAFNOSUPPORT') throw error;
     }
@@ -63,24 +63,29 @@ export async function isPortAvailable({ network }: Platform, port: number): Prom
   return true;
 }
 
-async function tryToClaim(network: Network, port: number): Promise<boolean> {
-  const listen = (port: number) =>
-    network.listen({ host: '127.0.0.1', port, keepsProcessAlive: false }, rejectConnection);
+async function tryToClaim(platform: Platform, port: number): Promise<boolean> {
+  const { network } = platform;
+  const options = { host: '127.0.0.1', port: port + 1, keepsProcessAlive: false };
   let claim: ListeningSocket | undefined;
   try {
     // The claim comes first, because the probe could disturb the start of the port's owner.
-    claim = await listen(port + 1);
-    const probe = await listen(port);
-    await probe.close();
+    claim = await network.listen(options, rejectConnection);
+    if (await isPortAvailable(platform, port)) {
+      claimsByNetwork.set(network, [...(claimsByNetwork.get(network) ?? []), claim]);
+      return true;
+    }
   } catch (error) {
     await claim?.close();
-    // Windows reports EACCES for the ports that it has reserved.
-    if (['EADDRINUSE', 'EACCES'].includes(systemErrorCode(error) ?? '')) return false;
+    if (isPortTaken(error)) return false;
     throw error;
   }
-  claimsByNetwork.set(network, [...(claimsByNetwork.get(network) ?? []), claim]);
-  return true;
+  await claim.close();
+  return false;
 }
+
+/** Windows reports EACCES for the ports that it has reserved. */
+const isPortTaken = (error: unknown): boolean =>
+  ['EADDRINUSE', 'EACCES'].includes(systemErrorCode(error) ?? '');
 
 /** The network logs the error, closes the connection, and keeps listening. */
 function rejectConnection(): never {

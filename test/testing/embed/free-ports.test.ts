@@ -9,6 +9,7 @@ import { Metadata } from '../../../src/protocol/apis';
 import { claimFreePorts, releasePorts } from '../../../src/testing/embed/free-ports';
 import { toTestOptions } from '../../../src/testing/embed/node-setup';
 import { planNodes } from '../../../src/testing/embed/plan-nodes';
+import { skipWithoutIpv6 } from '../../support/skip';
 import { ask } from './cluster-requests';
 
 const FIRST_PORT = 20_000;
@@ -108,6 +109,47 @@ test.each(['EADDRINUSE', 'EACCES'])('a pair is skipped if either port has %s', a
   const { platform, unusedPorts } = createTinyRange([20_000, 20_003, 20_004, 20_005], code);
   expect(await claimFreePorts(platform, 1)).toEqual([20_004]);
   expect(unusedPorts).toEqual(new Set([20_000, 20_003, 20_004]));
+});
+
+skipWithoutIpv6.test('a port that is busy only on ::1 is skipped', async () => {
+  // While the claim lasts, no other test takes this port on ::1.
+  const owner = createPlatform();
+  const [port = 0] = await claimFreePorts(owner, 1);
+  const server = new Server().listen(port, '::1');
+  cleanups.push(() => server.close());
+  await once(server, 'listening');
+  await releasePorts(owner);
+  expect(await claimFreePorts(createPlatform(port), 1)).not.toContain(port);
+});
+
+/** Simulates a machine with two free pairs, on which port 20000 of ::1 fails with `code`. */
+function createRangeWithIpv6Error(code: string) {
+  const range = createTinyRange([20_000, 20_001, 20_002, 20_003]);
+  const { network } = range.platform;
+  const { listen: listenInRange } = network;
+  network.listen = async (address, onConnection) => {
+    const fails = address.host === '::1' && address.port === 20_000;
+    if (fails) throw Object.assign(new Error(code), { code });
+    return listenInRange(address, onConnection);
+  };
+  return range;
+}
+
+test.each([
+  ['EADDRINUSE', 20_002],
+  ['EACCES', 20_002],
+  ['EADDRNOTAVAIL', 20_000],
+  ['EAFNOSUPPORT', 20_000],
+])('if port 20000 has %s on ::1, only port %i is claimed', async (code, port) => {
+  const { platform, unusedPorts } = createRangeWithIpv6Error(code);
+  expect(await claimFreePorts(platform, 1)).toEqual([port]);
+  expect([20_001, 20_003].filter((claim) => !unusedPorts.has(claim))).toEqual([port + 1]);
+});
+
+test('an unexpected error of a port is reported, and leaves no claim', async () => {
+  const { platform, unusedPorts } = createRangeWithIpv6Error('EMFILE');
+  await expect(claimFreePorts(platform, 1)).rejects.toThrow('EMFILE');
+  expect(unusedPorts).toContain(20_001);
 });
 
 test('neither a port nor its claim takes a fixed port of the same cluster', async () => {
