@@ -155,7 +155,8 @@ function toPreview({ text, marks, ...attributes }: MarkedContent): Preview {
 
 /** Detaches a slice from its parent string, which V8 would otherwise keep in memory. */
 function copyText<Text extends string | null>(text: Text): Text {
-  return structuredClone(text);
+  // `structuredClone` would not do, because new versions of Node.js return a string unchanged.
+  return JSON.parse(JSON.stringify(text));
 }
 
 /** Builds the detail of one record, whose key, value and headers use up a common budget. */
