@@ -67,20 +67,18 @@ async function tryToClaim(platform: Platform, port: number): Promise<boolean> {
   const { network } = platform;
   const options = { host: '127.0.0.1', port: port + 1, keepsProcessAlive: false };
   let claim: ListeningSocket | undefined;
+  let isAvailable = false;
   try {
     // The claim comes first, because the probe could disturb the start of the port's owner.
     claim = await network.listen(options, rejectConnection);
-    if (await isPortAvailable(platform, port)) {
-      claimsByNetwork.set(network, [...(claimsByNetwork.get(network) ?? []), claim]);
-      return true;
-    }
+    isAvailable = await isPortAvailable(platform, port);
+    if (isAvailable) claimsByNetwork.set(network, [...(claimsByNetwork.get(network) ?? []), claim]);
   } catch (error) {
-    await claim?.close();
-    if (isPortTaken(error)) return false;
-    throw error;
+    if (!isPortTaken(error)) throw error;
+  } finally {
+    if (!isAvailable) await claim?.close();
   }
-  await claim.close();
-  return false;
+  return isAvailable;
 }
 
 /** Windows reports EACCES for the ports that it has reserved. */
