@@ -2,7 +2,6 @@
  * Measures what a user waits for: the start of a broker, and then the tests in ten-tests.js.
  * README.md defines the figures.
  */
-
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

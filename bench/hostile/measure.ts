@@ -2,7 +2,6 @@
  * `npm run bench -- --hostile` sends hostile requests to a real process, while a healthy client
  * writes to it. The fuzzer counts work; this sees what counters cannot, such as hash collisions.
  */
-
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeExit } from '../../compat-tests/support/process';
 import { cpuSeconds, peakMebibytes, resetPeakMemory } from '../resource-usage';

@@ -73,7 +73,7 @@ export function requireSuccess(
 }
 
 /** Names the signal that has ended a process, or else its exit code. */
-export function describeExit({ exitCode, signalCode }: Finished | Server): string {
+export function describeExit({ exitCode, signalCode }: Finished | Server | ChildProcess): string {
   return signalCode ?? `exit code ${exitCode}`;
 }
 

@@ -24,8 +24,8 @@ export async function missingCheckout(dir: string | undefined): Promise<string |
     try {
       await clone();
     } catch (error) {
-      const reason = errorMessage(error).trim().split('\n').at(-1);
-      return `kafkajs could not be fetched (${reason}). Use --checkout with a clone at ${COMMIT}`;
+      const advice = `Use --checkout with a clone at ${COMMIT}`;
+      return `kafkajs could not be fetched from GitHub. ${advice}.\n${errorMessage(error).trim()}`;
     }
   }
   const checkout = findCheckout(dir);

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { describeExit } from '../../support/process';
 import { type JestReport, resultsOf, type TestResult } from './results';
 
 export interface JestOptions {
@@ -77,8 +78,10 @@ export async function runJest(options: JestOptions): Promise<JestRun> {
     if (stop?.isInterrupt !== true) for (const signal of SIGNALS) process.off(signal, onSignal);
   }
   progress.read();
-  if (!progress.hasEnded)
-    stop ??= { reason: `Jest ended too early:\n${stderr}`, isInterrupt: false };
+  if (!progress.hasEnded) {
+    const reason = `Jest ended too early, with ${describeExit(jest)}:\n${stderr}`;
+    stop ??= { reason, isInterrupt: false };
+  }
   const running = [...progress.running].map((file) => `\n${file} was still running.`).join('');
   return { results: progress.results, stop: stop && { ...stop, reason: stop.reason + running } };
 }

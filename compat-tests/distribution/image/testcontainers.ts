@@ -1,5 +1,4 @@
 /** The Kafka modules of Testcontainers, with only the name of the image changed. */
-
 import { deepStrictEqual, match, strictEqual } from 'node:assert';
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';

@@ -1,5 +1,4 @@
 /** Installs the frameworks that only long tests need. */
-
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

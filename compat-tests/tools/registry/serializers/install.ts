@@ -1,5 +1,4 @@
 /** Installs the serializers into the cache directory, and says how their programs run. */
-
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
