@@ -7,9 +7,10 @@ import { errorMessage } from '../base/system-error';
 import { keepProcessAlive } from '../platform/clock/keep-alive';
 import type { Properties } from '../settings/settings';
 import type { TestHelpers } from '../testing/helpers/types';
+import { isRequestError } from '../tools/admin/cluster-client';
 import { formatTable } from './admin/command';
 import { describeOpenTransactions, formatTransactionTable } from './admin/transactions';
-import { createClusterClient, isRequestError } from './shared/connect';
+import { createClusterClient } from './shared/connect';
 
 type Broker = TestHelpers & { readonly bootstrapServers: string };
 
@@ -83,8 +84,8 @@ async function buildSection<Row>(
     const lines = formatRows(shownRows).split('\n');
     return [`${title}${count}:`, ...lines.map((line) => `  ${line}`)];
   } catch (error) {
-    // The tests may have stopped the broker, or a file may have secured its listener. The error
-    // would then look like a crash. Any other error is a bug, which the user should see.
+    // A request or a helper fails if the tests have stopped the broker, or if a file has secured
+    // its listener. That would look like a crash. Any other error is a bug, so the user sees it.
     if (isRequestError(error) || error instanceof LocalizedError) return [];
     return [`${title}: unknown (${errorMessage(error).split('\n')[0]})`];
   }

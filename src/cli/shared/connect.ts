@@ -88,10 +88,6 @@ export function parseAddress(address: string): Address {
 export const parseTimeoutSeconds = (text: string): number =>
   parseInteger('--timeout', text, MAX_TIMEOUT_SECONDS, 1);
 
-/** Whether a request failed because of its connection, or because the broker rejected it. */
-export const isRequestError = (error: unknown): boolean =>
-  error instanceof ChannelError || error instanceof ApiError;
-
 /**
  * Describes an error of the client, with the likely fix if a connection failed. Returns undefined
  * if the error is a bug or already has a message for the user.
