@@ -258,22 +258,12 @@ describe('the keys of the identity provider', () => {
       await eventually(async () => (await login()) === REFUSED);
     });
 
-    test('delay no login while a failed download is retried', async () => {
-      const { context, login } = await revokeKeys();
-      context.jwks = undefined;
-      expect(await login()).toBe('User:alice');
-      context.hang = deferred().promise;
-      context.nowMs += 10_000;
-      expect(await login()).toBe('User:alice');
-      expect(context.downloads).toBe(3);
-    });
-
-    test('are awaited again in the interval after a failed download', async () => {
+    test('are awaited again as soon as a failed download is retried', async () => {
       const { context, login } = await revokeKeys();
       context.jwks = undefined;
       expect(await login()).toBe('User:alice');
       context.jwks = stranger.jwks;
-      context.nowMs += REFRESH_MS;
+      context.nowMs += 10_000;
       expect(await login()).toBe(REFUSED);
     });
   });

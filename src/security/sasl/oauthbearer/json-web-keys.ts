@@ -30,9 +30,8 @@ export class JsonWebKeys {
   /** The keys are not reloaded before this time. */
   #retryAtMs = monotonicMs(0);
   #backoffMs = 0;
+  /** Resolves when the latest refresh has ended, or has taken too long for logins to wait. */
   #refreshWait: Promise<unknown> | undefined;
-  /** A download that starts before this time is a retry, for which no login waits. */
-  #waitAgainAtMs = monotonicMs(0);
 
   /** Throws an OperatorError if the file cannot be read. Starts to download from a web server. */
   constructor(context: SaslContext) {
@@ -89,11 +88,7 @@ export class JsonWebKeys {
     if (this.#loading !== undefined || this.#nowMs < this.#retryAtMs) return;
     // The failure has been logged.
     const download = this.#load().catch(() => undefined);
-    if (this.#nowMs < this.#waitAgainAtMs) return;
-    const { clock, settings } = this.#context;
-    this.#refreshWait = Promise.race([download, clock.sleep(MAX_REFRESH_WAIT_MS)]);
-    const refreshMs = settings.get('sasl.oauthbearer.jwks.endpoint.refresh.ms');
-    this.#waitAgainAtMs = after(this.#nowMs, refreshMs);
+    this.#refreshWait = Promise.race([download, this.#context.clock.sleep(MAX_REFRESH_WAIT_MS)]);
   }
 
   /** Concurrent calls share one download. */
