@@ -41,3 +41,10 @@ test.each([
   await expect(start).rejects.toThrow(problem);
   await expect(start).rejects.not.toThrow('--env');
 });
+
+test('an error in a login that overrides the JAAS file does not advise --env', async () => {
+  const set = ['listener.name.sasl_plaintext.plain.sasl.jaas.config=ScramLoginModule required;'];
+  const start = startAndStop('PLAIN', WITH_FILE, { set });
+  await expect(start).rejects.toThrow('has another login module');
+  await expect(start).rejects.not.toThrow('--env');
+});

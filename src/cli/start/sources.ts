@@ -19,6 +19,7 @@ import { readProperties } from '../shared/properties-file';
 import type * as Compose from './compose';
 
 const COMPOSE_FILE = /\.ya?ml$/i;
+const MISSING_LOGIN = /has no users for PLAIN|cannot verify OAUTHBEARER|needs a username/;
 
 /**
  * Returns the nodes of each cluster. Only a compose file can describe more than one cluster.
@@ -38,13 +39,13 @@ export async function planClusters(
   return [setups.map((setup) => withJaasAdvice(setup, platform.variables))];
 }
 
-/** Adds to an error about a login that ottla has not read the JAAS file of the variables. */
+/** If a node fails for lack of a login, its error adds that only --env reads the JAAS file. */
 function withJaasAdvice(setup: NodeSetup, variables: NodeJS.ProcessEnv): NodeSetup {
   const explainError = (error: unknown): unknown => {
     const { findJaasPath }: typeof import('../shared/jaas-file') = require('../shared/jaas-file');
     const path = findJaasPath(variables);
-    const isAboutLogin = error instanceof OperatorError && error.message.includes('.jaas.config');
-    if (path === undefined || !isAboutLogin) return setup.explainError?.(error) ?? error;
+    const lacksLogin = error instanceof OperatorError && MISSING_LOGIN.test(error.message);
+    if (path === undefined || !lacksLogin) return setup.explainError?.(error) ?? error;
     const advice = `ottla reads KAFKA_OPTS and the JAAS file ${path} only if you add --env.`;
     return new OperatorError(`${error.message}\n${advice}`, { cause: error });
   };
