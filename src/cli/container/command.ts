@@ -16,6 +16,7 @@ import type { Address } from '../../settings/listeners';
 import { merge } from '../../settings/merge';
 import type { Properties } from '../../settings/settings';
 import { NodeHost } from '../../tools/endpoints/node-host';
+import { findJaasPath } from '../shared/jaas-file';
 import { ExitError, printLine, USAGE } from '../shared/output';
 import { readProperties, writeProperties } from '../shared/properties-file';
 import { writeReadyFile } from '../shared/ready-file';
@@ -242,10 +243,11 @@ async function writeSettings(path: string, container: Container, log: Logger): P
   const { plan, zookeeper } = translate({ ...container, variables }, log);
   const isKraft = zookeeper === undefined && plan.roles.length > 0;
   const finalPlan = isKraft ? await completeNode(plan, log) : plan;
-  const variableSettings = translateVariables(variables);
-  // Clients need this login, even if the broker uses a JAAS file instead.
-  const login = new Map([...variableSettings].filter(([name]) => name === 'sasl.jaas.config'));
-  writeProperties(path, merge(variableSettings, toSettings(finalPlan), login));
+  const settings = new Map(merge(translateVariables(variables), toSettings(finalPlan)));
+  // Clients need this login, although the broker ignores it if there is a JAAS file.
+  const login = variables.KAFKA_SASL_JAAS_CONFIG;
+  if (login && findJaasPath(variables)) settings.set('sasl.jaas.config', login);
+  writeProperties(path, settings);
 }
 
 /** Parses the arguments of `kafka-server-start.sh` and `--write`. Any other is an ExitError. */

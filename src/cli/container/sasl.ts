@@ -141,7 +141,7 @@ function dropIgnoredLogins(properties: Map<string, string>, file: Properties, lo
     (name) => LOGIN_WITHOUT_MECHANISM.test(name) && properties.get(name) !== file.get(name),
   );
   if (settings.length === 0) return;
-  log.warn('the JAAS file replaces logins that lack the prefix of a mechanism', { settings });
+  log.warn('there is a JAAS file, so logins without a mechanism prefix are ignored', { settings });
   for (const setting of settings) properties.delete(setting);
 }
 
