@@ -148,10 +148,8 @@ export class BrokerRole {
   ensureShare(): Share.ShareService {
     if (this.#share !== undefined) return this.#share;
     const { ShareService }: typeof Share = require('./share/share-service');
-    this.#share = new ShareService({
-      ...this.#coordinatorOptions('share'),
-      groups: this.ensureGroups(),
-    });
+    const groups = this.ensureGroups();
+    this.#share = new ShareService({ ...this.#coordinatorOptions('share'), groups });
     if (this.#hasStoppedCoordinators) this.#share.close();
     return this.#share;
   }

@@ -325,7 +325,7 @@ describe('a running node', () => {
       closeSync(stdin);
       await server.ended;
       // On a busy machine, the node gives up its startup, as it does after SIGTERM.
-      expect([0, 143]).toContain(server.exitCode);
+      expect(server.exitCode).toBe(server.stdout.includes('ready on') ? 0 : 143);
     }
   });
 

@@ -373,6 +373,7 @@ test.each([
   'services: { app: { build: . }, kafka: { build: ., image: shop/kafka } }',
   'services: { app: { build: . }, kafka: { build: ., environment: [KAFKA_LISTENERS=PLAINTEXT://:9092] } }',
   'kafka: { build: ., environment: [KAFKA_LISTENERS=PLAINTEXT://:9092] }',
+  '{ app: { build: ., links: [kafka] }, kafka: { image: apache/kafka } }',
 ])('a service with build is a broker if it has its image or variables: %s', async (file) => {
   const { clusters } = await place.read(file);
   expect(clusters[0].nodes.map(({ service }) => service.name)).toEqual(['kafka']);
