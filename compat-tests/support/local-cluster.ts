@@ -42,7 +42,7 @@ export interface LocalClusterOptions {
   /** Starts the process of a node and waits until it is ready. By default, `ottla start`. */
   readonly launch?: (node: LocalNode) => Promise<Server>;
   /** Called when the process of a node exits although nobody stopped it through the cluster. */
-  readonly onUnexpectedExit?: (nodeId: number, output: string) => void;
+  readonly onUnexpectedExit?: (nodeId: number, server: Server) => void;
 }
 
 export class LocalCluster {
@@ -136,7 +136,7 @@ export class LocalCluster {
     void server.ended.then(() => {
       if (node.server !== server) return;
       node.server = undefined;
-      onUnexpectedExit?.(nodeId, server.output);
+      onUnexpectedExit?.(nodeId, server);
     });
   }
 

@@ -51,8 +51,10 @@ export class ChaosCluster {
         ...settings,
       }),
       launch: (node) => this.#launch(node),
-      onUnexpectedExit: (nodeId, output) =>
-        this.#report.addViolation(`node ${nodeId} exited unexpectedly: ${output.slice(-2_000)}`),
+      onUnexpectedExit: (nodeId, server) => {
+        const problem = `node ${nodeId} exited unexpectedly, with ${describeExit(server)}`;
+        this.#report.addViolation(`${problem}: ${server.output.slice(-2_000)}`);
+      },
     });
     this.#memoryTimer = setInterval(() => this.#checkMemory(), MEMORY_CHECK_MS);
     await this.local.startAll();

@@ -4,12 +4,13 @@
  */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { availableParallelism, homedir } from 'node:os';
+import { availableParallelism } from 'node:os';
 import { join, parse, resolve } from 'node:path';
 import { errorMessage } from '../../../src/base/system-error';
 import { KAFKA_VERSION } from '../../support/apache-kafka';
+import { cacheDir } from '../../support/cache';
 import { neededSettings } from '../../support/docs';
-import { type Finished, isInstalled, run, runOrThrow } from '../../support/process';
+import { describeExit, type Finished, isInstalled, run, runOrThrow } from '../../support/process';
 import { sample } from '../../support/sample';
 import type { Counts, SuiteOptions } from '../../support/suite';
 
@@ -47,8 +48,7 @@ const TEST_TIMEOUT_MS = 1_800_000;
 /** The cluster that the tests expect. */
 export const SETTINGS_FILE = resolve(__dirname, 'cluster.properties');
 
-const cache = process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache');
-const home = join(cache, `ottla-librdkafka-tests-${VERSION}-with-codecs`);
+const home = cacheDir(`librdkafka-tests-${VERSION}-with-codecs`);
 const tests = join(home, 'tests');
 const overrides = resolve(__dirname, 'overrides.cpp');
 /** The name changes with the contents, so that a runner in the cache never lacks a test. */
@@ -168,7 +168,8 @@ export function resultsOf(numbers: readonly string[], finished: Finished): TestR
   const missing = numbers.filter((number) => !results.some(({ name }) => name.startsWith(number)));
   if (missing.length > 0) throw new Error(`${missing} did not run:\n${stderr}\n${printed}`);
   if (exitCode !== 0 && results.every(({ state }) => state === 'PASSED')) {
-    throw new Error(`the runner of ${numbers} failed outside its tests:\n${stderr.slice(-5_000)}`);
+    const problem = `the runner of ${numbers} failed outside its tests`;
+    throw new Error(`${problem}, with ${describeExit(finished)}:\n${stderr.slice(-5_000)}`);
   }
   return results;
 }

@@ -1,18 +1,17 @@
 /** Clients that only know the requests and message formats of Kafka 0.9 and 0.10. */
 import { deepStrictEqual, match } from 'node:assert';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { CompressionCodecs, CompressionTypes, Kafka, logLevel, Partitioners } from 'kafkajs';
 import { errorMessage } from '../../../src/base/system-error';
 import { compress } from '../../../src/protocol/records/compression/compression';
+import { cacheDir } from '../../support/cache';
 import { type OttlaProcess, startOttla, temporaryDir } from '../../support/ottla';
 import { runOrThrow } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
 
 const CLIENTS = { 'kafka-node': '5.0.0', 'no-kafka': '3.4.4' };
-const cache = process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache');
-const home = join(cache, `ottla-old-clients-${Object.values(CLIENTS).join('-')}`);
+const home = cacheDir(`old-clients-${Object.values(CLIENTS).join('-')}`);
 
 export const suite: OwnBrokersSuite = {
   name: 'old-clients',

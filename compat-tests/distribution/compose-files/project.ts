@@ -229,9 +229,7 @@ export class Project {
         // A script continues after a command that has failed.
         const complaint = TOOL_FAILED.exec(output)?.[0];
         if (isTool && ExitCode === 0 && complaint === undefined) continue;
-        throw new Error(
-          `${name} ended with ${ExitCode}: ${(isTool && complaint) || output.slice(-400)}`,
-        );
+        throw new Error(`${name} ended with ${ExitCode}: ${(isTool && complaint) || output}`);
       }
       if (isTool) {
         const goesOn = NEVER_ENDS.test(textOf(service)) || container.RestartCount > 0;

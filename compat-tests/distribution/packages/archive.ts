@@ -1,5 +1,5 @@
 /** The archive for this system, and the Go example, which uses it. */
-import { deepEqual, equal, match, notEqual } from 'node:assert';
+import { deepEqual, equal, match } from 'node:assert';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { runOrThrow, Server } from '../../support/process';
@@ -98,7 +98,7 @@ const go = part(
     async ({ dir, run }, ottla) => {
       const failure = async (OTTLA: string | undefined): Promise<string> => {
         const { exitCode, stdout, stderr } = await run('go', GO_TEST, { env: { OTTLA } });
-        notEqual(exitCode, 0, stdout);
+        equal(exitCode, 1, stdout);
         return stdout + stderr;
       };
       const file = join(dir, 'orders_test.go');

@@ -73,6 +73,7 @@ export async function expectFailure(setup: Setup): Promise<string> {
   });
   notEqual(startedCount, setup.workers, `Each worker has started a broker.\n${output}`);
   notEqual(exitCode, 0, output);
+  notEqual(exitCode, null, `A signal has ended the tests.\n${output}`);
   return output;
 }
 

@@ -126,7 +126,7 @@ function report(who: string, finished: Finished, at = 0): string {
   return (
     `${who} ended with ${describeExit(finished)}.\n` +
     `  It printed from line ${first + 1} on: ${lines}\n` +
-    `  Standard error: ${JSON.stringify(stderr.slice(0, 300))}`
+    `  Standard error: ${JSON.stringify(stderr)}`
   );
 }
 
