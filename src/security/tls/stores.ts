@@ -123,7 +123,7 @@ function problemOf(error: unknown): string {
   }
   const isPasswordWrong = /Password verification failed|Invalid password|Cannot recover key/i;
   if (isPasswordWrong.test(message) || /bad decrypt|BAD_DECRYPT/.test(`${code} ${message}`)) {
-    return 'the password is wrong';
+    return 'the password is wrong or missing';
   }
   if (/PEM routines|asn1|ASN\.1|DER/.test(message)) return 'it is corrupt';
   return message;
