@@ -59,7 +59,8 @@ export function readEnvFile(path: string, hostVariables: Variables): Variables {
   const variables: Variables = {};
   for (const definition of text.matchAll(DEFINITION)) {
     const { name = '', quote } = definition.groups ?? {};
-    const value = parseEnv(definition[0])[name];
+    // Without a line break, Node.js 20.19.0 would keep a comment as a part of the value.
+    const value = parseEnv(`${definition[0]}\n`)[name];
     if (value === undefined) continue;
     variables[name] =
       quote === "'" ? value : interpolate(value, { ...variables, ...hostVariables });
