@@ -17,7 +17,10 @@ export function isOutOfDescriptors(error: unknown): boolean {
 
 /** The message of an error, whatever was thrown. */
 export function errorMessage(error: unknown): string {
-  const message: unknown = isObject(error) ? error.message : undefined;
+  const { message, errors } = isObject(error) ? error : {};
+  // If a host has several addresses, as `localhost` usually does, a failed connection is an
+  // AggregateError without a message of its own.
+  if (message === '' && Array.isArray(errors)) return errors.map(errorMessage).join(', ');
   return typeof message === 'string' ? message : String(error);
 }
 
@@ -27,7 +30,5 @@ export function asError(thrown: unknown): Error {
   return isError ? (thrown as Error) : new Error(String(thrown));
 }
 
-const isObject = (
-  value: unknown,
-): value is { readonly code?: unknown; readonly message?: unknown } =>
+const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null;

@@ -1,4 +1,6 @@
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { createContext, runInContext } from 'node:vm';
 import { asError, errorMessage, systemErrorCode } from '../../src/base/system-error';
 
@@ -27,4 +29,18 @@ test('every thrown value has a message', () => {
   expect(errorMessage('text')).toBe('text');
   expect(errorMessage(undefined)).toBe('undefined');
   expect(asError('text')).toEqual(new Error('text'));
+});
+
+test('a failed connection to a host with two addresses has the message of each', async () => {
+  const addresses = [
+    { address: '::1', family: 6 },
+    { address: '127.0.0.1', family: 4 },
+  ];
+  const socket = connect({
+    host: 'localhost',
+    port: 1,
+    lookup: (_host, _options, callback) => process.nextTick(callback, null, addresses),
+  });
+  const [error] = await once(socket, 'error');
+  expect(errorMessage(error)).toMatch(/^connect E\w+ ::1:1.*, connect E\w+ 127\.0\.0\.1:1/);
 });
