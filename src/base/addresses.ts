@@ -18,3 +18,10 @@ export const isLoopbackName = (host: string): boolean =>
 
 /** A dual-stack socket reports an IPv4 address as `::ffff:a.b.c.d`; Kafka prints `a.b.c.d`. */
 export const plainAddress = (address: string): string => address.replace(/^::ffff:(?=\d+\.)/, '');
+
+/**
+ * Returns the key with which ottla guesses whether two connections come from one host. `::1` and
+ * 127.0.0.1 have the same key, because librdkafka picks an address of `localhost` at random for
+ * each connection. Never show the key, or use it where Kafka uses the address, as in ACLs.
+ */
+export const toHostKey = (address: string): string => (address === '::1' ? '127.0.0.1' : address);

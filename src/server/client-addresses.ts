@@ -3,7 +3,7 @@
  * advertised one, and uses only that from then on. If it is wrong, the broker sees no error, so
  * this file also recognizes such clients and logs the fix.
  */
-import { isLoopback } from '../base/addresses';
+import { isLoopback, toHostKey } from '../base/addresses';
 import { BoundedMap } from '../base/bounded-map';
 import type { MonotonicMs } from '../base/times';
 import { ContainerNetwork } from '../platform/network/container-network';
@@ -69,7 +69,7 @@ export class ClientAddresses {
   readonly #network: ContainerNetwork;
   /** By the port in the container. */
   readonly #published: ReadonlyMap<number, number>;
-  /** By IP address and client id, oldest first. */
+  /** By host and client id, oldest first. */
   readonly #clients = new BoundedMap<string, Bootstrapping>(MAX_CLIENTS, (old) =>
     old.timer?.cancel(),
   );
@@ -163,7 +163,7 @@ export class ClientAddresses {
   }
 
   #clientOf({ clientHost }: Session, clientId: string | null): Bootstrapping {
-    const key = `${clientHost} ${clientId?.slice(0, 100)}`;
+    const key = `${toHostKey(clientHost)} ${clientId?.slice(0, 100)}`;
     const known = this.#clients.get(key);
     if (known !== undefined) return known;
     const client = { lookups: 0, sinceMs: this.platform.clock.monotonicMs(), isSettled: false };

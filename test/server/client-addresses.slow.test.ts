@@ -136,6 +136,20 @@ describe('the hint about a wrong address', () => {
   });
 
   test.each([
+    ['127.0.0.1', '::1', 0],
+    ['::1', '127.0.0.1', 0],
+    ['::1', '127.0.0.2', 1],
+  ])(
+    'if a client bootstraps from %s and connects from %s, it is logged %d times',
+    async (first, second, times) => {
+      const { clientAt, hints } = await start(advertising('k.example:9092'));
+      await clientAt(second).ask(ListGroups, 0, {});
+      await clientAt(first).bootstrap(10, 'orders');
+      expect(hints()).toMatchObject(Array(times).fill({ fields: { clientHost: first } }));
+    },
+  );
+
+  test.each([
     ['lists the topics in a loop', null],
     ['waits for a missing topic', 'missing'],
   ])('is not logged for a client that %s', async (_, topic) => {

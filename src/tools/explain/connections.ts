@@ -3,6 +3,7 @@
  * record of what one connection has done. A consumer usually has several connections, and only the
  * one to its coordinator names its group.
  */
+import { toHostKey } from '../../base/addresses';
 import type { TopicPartition } from '../../base/ids';
 import { type ClusterClient, toPartitionName } from '../admin/cluster-client';
 import type { Member } from '../admin/groups';
@@ -178,7 +179,8 @@ export function isRecent(trace: Trace): boolean {
 
 /** Whether two clients look the same, as two programs on one host with one client id can. */
 export function isSameClient(a: ClientName, b: ClientName): boolean {
-  return a.clientId === b.clientId && a.host === b.host && a.principal === b.principal;
+  const isSameHost = toHostKey(a.host) === toHostKey(b.host);
+  return a.clientId === b.clientId && isSameHost && a.principal === b.principal;
 }
 
 /** Whether a connection has joined no group itself, but may belong to one of these members. */

@@ -3,6 +3,7 @@
  * timeouts of the test helpers. It collects the facts about a group, runs the checks on them, and
  * renders their findings. A check names a cause only if the facts prove it.
  */
+import { toHostKey } from '../../base/addresses';
 import { OFFSETS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
@@ -192,11 +193,12 @@ function isAlreadyReported(finding: Finding, explanations: readonly Explanation[
     .some((reportedNames) => names.every((name) => reportedNames.includes(name)));
 }
 
+/** A name of the kind `code` can be the address of a client. */
 function listNamesExceptClients({ parts }: Finding): string[] {
   return parts
     .filter((part) => typeof part !== 'string')
     .filter(({ kind }) => kind !== 'client')
-    .map(({ name }) => name);
+    .map(({ kind, name }) => (kind === 'code' ? toHostKey(name) : name));
 }
 
 function toExplanation(group: string | null, finding: Finding): Explanation {

@@ -81,7 +81,7 @@ export class AdvertisedAddressLog {
       topic: destination.topic,
       group: group === undefined ? null : shorten(group),
     };
-    this.entries.add(formatOrigin(session), advertised, nowMs);
+    this.entries.add(`${listener} ${advertised.host}`, advertised, nowMs);
   }
 
   onClosed(session: Session): void {

@@ -1,4 +1,5 @@
 /** Members of groups that do only what a test tells them. */
+import type { NodeAddress } from '../../../src/client/network-client';
 import { nodePlatform } from '../../../src/platform/node';
 import { ConsumerGroupHeartbeat } from '../../../src/protocol/apis/consumer-group-heartbeat';
 import { JoinGroup } from '../../../src/protocol/apis/join-group';
@@ -31,9 +32,11 @@ export const LONG_SESSIONS = {
 export class GroupClient {
   readonly client: ClusterClient;
 
+  /** With `host`, the client connects only to that address, whatever the brokers advertise. */
   constructor(
     { bootstrapServers }: { bootstrapServers: string },
     readonly clientId = 'test',
+    host?: string,
   ) {
     const servers = bootstrapServers.split(',').map((one) => new URL(`tcp://${one}`));
     const options = {
@@ -45,11 +48,9 @@ export class GroupClient {
       timeoutMs: TIMEOUT_MS,
     };
     const platform = nodePlatform({ keepsProcessAlive: false });
-    this.client = new ClusterClient(
-      platform,
-      createNetworkTransport(platform, options),
-      TIMEOUT_MS,
-    );
+    const transport = createNetworkTransport(platform, options);
+    const connect = (node: NodeAddress) => transport.connect({ ...node, host: host ?? node.host });
+    this.client = new ClusterClient(platform, { ...transport, connect }, TIMEOUT_MS);
   }
 
   /** Commits an offset in each of the first partitions, without being a member. */

@@ -11,9 +11,7 @@ import { explainGroup } from '../../../src/tools/explain/explain';
 import type { Facts } from '../../../src/tools/explain/facts';
 import { Observer } from '../../../src/tools/observer/observer';
 import { eventually } from '../../support/eventually';
-import { type RawClient, startFixture } from './raw-fixture';
-
-type Fixture = Awaited<ReturnType<typeof startFixture>>;
+import { disconnect, type Fixture, startFixture } from './raw-fixture';
 
 async function expectCause(
   fixture: Fixture,
@@ -33,12 +31,6 @@ async function reader(fixture: Fixture) {
   await member.fetchCommittedOffset();
   await member.fetchAt(0);
   return member;
-}
-
-async function disconnect(fixture: Fixture, ...clients: RawClient[]) {
-  for (const { client } of clients) client.close();
-  // The broker sees the end of a connection before it responds on a new one.
-  await fixture.client('probe').client.fetchMetadata([]);
 }
 
 const timeoutOf = ({ broker }: Fixture) =>

@@ -140,8 +140,8 @@ export async function startFixture({ settings, ...options }: StartBrokerOptions 
   ];
   return {
     broker,
-    client(clientId: string) {
-      const client = new RawClient(broker, clientId);
+    client(clientId: string, host?: string) {
+      const client = new RawClient(broker, clientId, host);
       clients.push(client);
       return client;
     },
@@ -164,4 +164,12 @@ export async function startFixture({ settings, ...options }: StartBrokerOptions 
       await broker.stop();
     },
   };
+}
+
+export type Fixture = Awaited<ReturnType<typeof startFixture>>;
+
+export async function disconnect(fixture: Fixture, ...clients: RawClient[]) {
+  for (const { client } of clients) client.close();
+  // The broker sees the end of a connection before it responds on a new one.
+  await fixture.client('probe').client.fetchMetadata([]);
 }

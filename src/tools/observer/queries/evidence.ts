@@ -2,6 +2,7 @@
  * Handles the query `evidence`. It selects from the observer's logs the errors, writes and commits
  * that may show `explain` why a group gets nothing.
  */
+import { toHostKey } from '../../../base/addresses';
 import type { MonotonicMs, WallMs } from '../../../base/times';
 import { Errors } from '../../../protocol/errors';
 import { parsePrincipal } from '../../../security/principal';
@@ -146,18 +147,18 @@ function listRejections({ observer, services }: QueryContext): Evidence['rejecti
 }
 
 const toClientKey = (listener: string, host: string, clientId: string): string =>
-  `${listener} ${host} ${clientId}`;
+  `${listener} ${toHostKey(host)} ${clientId}`;
 
 function listAdvertisedAddresses(scope: Scope, { observer }: QueryContext): AdvertisedAddress[] {
   const bootstrappingClients = new Set<string>();
   for (const { isBootstrapping, clientHost, clientId } of observer.sessions.keys()) {
-    if (isBootstrapping) bootstrappingClients.add(`${clientHost} ${shorten(clientId)}`);
+    if (isBootstrapping) bootstrappingClients.add(`${toHostKey(clientHost)} ${shorten(clientId)}`);
   }
 
   const entries = observer.addresses.entries.list().filter(scope.matches);
   return selectRecent(entries, scope.nowMs).map((entry) => ({
     ...entry,
-    isOpen: bootstrappingClients.has(`${entry.host} ${entry.clientId}`),
+    isOpen: bootstrappingClients.has(`${toHostKey(entry.host)} ${entry.clientId}`),
   }));
 }
 

@@ -3,6 +3,7 @@
  * broker has rejected, and what was written and committed there. Times are ages in milliseconds, so
  * that reports from brokers with different clocks are comparable.
  */
+import { toHostKey } from '../../../base/addresses';
 import type { NodeId, Offset, TopicPartition } from '../../../base/ids';
 import type { Rejection } from './client-activity';
 
@@ -129,10 +130,10 @@ export interface PartitionCommit extends TopicPartition {
 
 /** Returns the key for all connections from one client host to one listener. */
 export function formatOrigin(source: { listener: string; clientHost: string }): string {
-  return `${source.listener} ${source.clientHost}`;
+  return `${source.listener} ${toHostKey(source.clientHost)}`;
 }
 
 /** Whether a result of `formatOrigin` names this client host, on any listener. */
 export function isOriginOfHost(origin: string, clientHost: string): boolean {
-  return origin.endsWith(` ${clientHost}`);
+  return origin.endsWith(` ${toHostKey(clientHost)}`);
 }
