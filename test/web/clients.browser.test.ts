@@ -61,7 +61,12 @@ async function ottla(words: readonly string[]): Promise<void> {
 
 describeInBrowser('the Clients view', () => {
   test('says what to do at first, and then shows clients, their requests and errors', async () => {
-    await using broker = await startBroker({ console: true, topics: ['orders'] });
+    // The page shows the client's address, and `localhost` can have two.
+    await using broker = await startBroker({
+      console: true,
+      topics: ['orders'],
+      host: '127.0.0.1',
+    });
     const page = await openPage(broker.consoleUrl, '#/clients');
     await page.getByRole('heading', { name: 'No clients yet' }).waitFor();
     await expectAccessible(page);

@@ -11,9 +11,8 @@ import { checkReplication } from '../../../src/tools/explain/producers';
 import { eventually } from '../../support/eventually';
 import { channelTo } from '../../testing/helpers/support';
 import { GroupClient } from '../console/groups-support';
-import { RawClient, startFixture } from './raw-fixture';
+import { type Fixture, RawClient, startFixture } from './raw-fixture';
 
-type Fixture = Awaited<ReturnType<typeof startFixture>>;
 const ALL_CLEAR = /nothing (is )?wrong|give it time|healthy|probably|possibly|likely/i;
 
 async function expectCause(
@@ -82,7 +81,7 @@ test('a producer with acks=0 is named, but not for a group that reads another to
 test('an address is blamed only while no client from that host connects', async () => {
   const settings = { 'advertised.listeners': 'PLAINTEXT://kafka.invalid:9092' };
   await using fixture = await startFixture({ settings });
-  const shop = fixture.client('shop');
+  const shop = fixture.client('shop', '127.0.0.1');
   await shop.client.fetchMetadata(['orders']);
   await expectCause(fixture, 'no-group', true);
   fixture.advance(2000);
