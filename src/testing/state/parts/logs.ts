@@ -272,7 +272,11 @@ function continueLog(
   replica.watchers.changed(ANY_CHANGE & ~Change.role);
 }
 
-/** Extends a log to `endOffset` with a gap and then a transaction marker, which clients skip. */
+/**
+ * Extends a log to `endOffset` with a gap and then a transaction marker. Most clients skip the
+ * marker, but kafka-go 0.4.51 and kafka-python 2.0.2 deliver it as a message. An empty batch in its
+ * place crashes that kafka-python.
+ */
 function appendGap(log: Log, endOffset: Offset, timestampMs: WallMs): void {
   const marker = buildTransactionMarker({ ...GAP_PRODUCER, type: 'commit', timestampMs });
   log.appendAsFollower(buildSegment([marker], endOffset - 1, log));
