@@ -102,7 +102,7 @@ interface PendingCall {
 }
 
 /** Matches the start of a helper's error, such as `expectMessages('orders', 2)`. */
-const HELPER_PREFIX = /^(expectMessages|waitForMessages)(\('.*?', \d+\))?/;
+const HELPER_PREFIX = /^(expectMessages|waitForMessages)(\('.*?', \d+\))?:? ?/;
 
 /** The matchers that are running, and that `checkAllAwaited` has not reported. */
 const pendingCalls = new Set<PendingCall>();
@@ -196,7 +196,7 @@ async function runMatcher(
     // If the call is gone, its test has already failed. A second failure would hit the next test.
     if (pendingCalls.has(call)) {
       failure = describeFailedAssertion(error as Error);
-      if (failure === undefined) throw toMatcherError(callText, error as Error);
+      if (failure === undefined) throw error;
     }
   } finally {
     pendingCalls.delete(call);
@@ -209,23 +209,22 @@ async function runMatcher(
   return { pass, message: () => `${callText}\n\n${failure}` };
 }
 
-/** Returns undefined for any other error, such as that for an invalid option. */
+/**
+ * Also describes mistakes, such as a missing topic or an invalid option, because the runner shows
+ * the line of the test only for a failed assertion. Returns undefined for a bug, for example in a
+ * predicate, whose own stack says more.
+ */
 function describeFailedAssertion(error: Error): string | undefined {
   // The helpers are bundled separately, so their error classes are recognized by name.
-  if (error.name === 'WrongCountError') return error.message;
-  if (error.name !== 'TimeoutError' || !('parts' in error)) return undefined;
-  const outcome = formatText((error as TimeoutError).parts.outcome);
-  return outcome.charAt(0).toUpperCase() + outcome.slice(1);
-}
+  if (error.name === 'TimeoutError' && 'parts' in error) {
+    const outcome = formatText((error as TimeoutError).parts.outcome);
+    return outcome.charAt(0).toUpperCase() + outcome.slice(1);
+  }
+  if (HELPER_PREFIX.test(error.message)) return error.message.replace(HELPER_PREFIX, '');
 
-/** Makes an error name the matcher that the user has called, instead of the helper. */
-function toMatcherError(callText: string, error: Error): Error {
-  const { name, message } = error;
-  if (!HELPER_PREFIX.test(message)) return error;
-
-  // This needs a new error, because the stack of the old one also has the helper's name.
-  const matcherMessage = callText + message.replace(HELPER_PREFIX, '');
-  return name === 'TypeError' ? new TypeError(matcherMessage) : new Error(matcherMessage);
+  // Each LocalizedError and ArgumentError has a `text`, whatever its name is.
+  const isExpected = error.name === 'NoResponseError' || 'text' in Object(error);
+  return isExpected ? error.message : undefined;
 }
 
 function checkBroker(callText: string, broker: unknown): asserts broker is MessageHelpers {

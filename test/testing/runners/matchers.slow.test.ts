@@ -1,4 +1,4 @@
-import { type RunningBroker, startBroker } from '../../../src';
+import { connectBroker, type RunningBroker, startBroker } from '../../../src';
 import '../../../src/testing/runners/jest/matchers';
 import { checkAllAwaited } from '../../../src/testing/runners/matchers';
 import { LONG_TIMEOUT, ONCE, withValues } from '../helpers/support';
@@ -7,7 +7,7 @@ const NOW = { during: 0 };
 let broker: RunningBroker;
 
 beforeEach(async () => {
-  broker = await startBroker({ topics: ['orders', 'empty'] });
+  broker = await startBroker({ topics: ['orders', 'empty'], control: true });
   await broker.produce('orders', [{ key: 'a', value: { amount: 6 } }], LONG_TIMEOUT);
 });
 afterEach(() => broker.stop());
@@ -97,6 +97,51 @@ test('.not does not pass without a running broker, or with a count', async () =>
   expect(() => expect(broker).not.toHaveMessageCount('empty', 1)).toThrow('pass too early');
   await broker.kill();
   await expect(expect(broker).not.toHaveMessage('empty', {}, ONCE)).rejects.toThrow('no broker');
+});
+
+describe.each(['local', 'remote'])('the stack for a %s broker', (kind) => {
+  let subject: unknown;
+  beforeEach(async () => {
+    const { controlUrl, controlToken: token } = broker;
+    subject = kind === 'local' ? broker : await connectBroker(controlUrl, { token });
+  });
+
+  const getFirstFrame = (assertion: Promise<void>) =>
+    assertion.catch((error: Error) => error.stack?.match(/^ +at .*/m)?.[0]);
+  const json = { as: 'json', ...NOW } as const;
+
+  test.each<[string, () => Promise<void>]>([
+    ['a missing topic', () => expect(subject).not.toHaveMessage('ordres', {}, NOW)],
+    ['a missing topic with a count', () => expect(subject).toHaveMessageCount('ordres', 0)],
+    ['an invalid topic', () => expect(subject).toHaveMessage('')],
+    ['an invalid count', () => expect(subject).toHaveMessageCount('orders', -1)],
+    ['an invalid option', () => expect(subject).not.toHaveMessage('empty', {}, { during: -1 })],
+    ['an asynchronous predicate', () => expect(subject).toHaveMessage('orders', async () => true)],
+    [
+      'a value that is not JSON',
+      async () => {
+        await broker.produce('empty', withValues('tea'), LONG_TIMEOUT);
+        await expect(subject).not.toHaveMessage('empty', () => true, json);
+      },
+    ],
+    [
+      'a stopped broker',
+      async () => {
+        await broker.stop();
+        await expect(subject).toHaveMessage('orders');
+      },
+    ],
+  ])('starts in the test after %s', async (_cause, assert) => {
+    expect(await getFirstFrame(assert())).toContain(__filename);
+  });
+
+  test('starts in a predicate that throws', async () => {
+    function brokenPredicate(): never {
+      throw new Error('a bug in the test');
+    }
+    const assertion = expect(subject).not.toHaveMessage('orders', brokenPredicate, NOW);
+    expect(await getFirstFrame(assertion)).toContain('brokenPredicate');
+  });
 });
 
 test('a matcher that nobody awaits is reported once, at the end of its test', async () => {

@@ -28,6 +28,25 @@ test('a missing await in the last concurrent test makes the run of Vitest fail',
   }
 }, 120_000);
 
+test('Vitest shows the line of the test for a mistyped topic, and none of ottla', async () => {
+  const place = newProject();
+  try {
+    configureVitest(place, {}, {});
+    place.write(
+      'a.test.mjs',
+      `import { test } from 'ottla/vitest';
+      test('has a typo', async ({ broker, expect }) => {
+        await expect(broker).not.toHaveMessage('ordres', {}, { during: 0 });
+      });`,
+    );
+    const { stderr } = await runIn(place, VITEST);
+    expect(stderr).toContain('topic ordres does not exist');
+    expect(stderr.match(/❯ .*/g)).toEqual([expect.stringContaining('a.test.mjs:3:')]);
+  } finally {
+    await place.end();
+  }
+});
+
 test("the setup files of a project run after ottla's, also if they are inherited", async () => {
   const place = newProject();
   try {
