@@ -48,7 +48,7 @@ import { noControllerError } from './membership/broker-lifecycle-manager';
 import { MetadataQuorum } from './metadata-quorum';
 import { NodeListeners } from './node-listeners';
 import { connectionQuotaOptions, logManagerSettings, serverLimits } from './node-settings';
-import { fatalDiskFailure, openLogs, type UsedDirs } from './open-logs';
+import { explainUnwritableDir, fatalDiskFailure, openLogs, type UsedDirs } from './open-logs';
 import { PartitionSettingsCache } from './partition-settings-cache';
 import { createServices } from './services';
 import type { TestableNode } from './testable-node';
@@ -184,8 +184,9 @@ export class KafkaNode implements TestableNode {
     } catch (error) {
       // If the disk or the metadata log has failed, all other errors are consequences of that.
       const cause = node.#diskFailure ?? node.#quorum?.raftClient.failure ?? error;
+      const diskError = node.#metadataDir?.failure?.cause ?? cause;
       await node.#close(-1);
-      throw cause;
+      throw explainUnwritableDir(node.#dirs.metadata, diskError) ?? cause;
     }
   }
 

@@ -1,4 +1,5 @@
 /** Locks and opens the log directories of a node, and decides whether it can work with them. */
+import { OperatorError } from '../base/operator-error';
 import type { Platform } from '../platform/platform';
 import type { Settings } from '../settings/settings';
 import { StorageError } from '../storage/errors';
@@ -6,6 +7,7 @@ import type { LoadProgress, LogManager } from '../storage/log-manager';
 import { checkDirIdentities } from './format/log-dirs';
 
 const PROGRESS_INTERVAL_MS = 2_000;
+const UNWRITABLE_CODES = ['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'ENOENT', 'EEXIST'];
 
 export type UsedDirs = Pick<LogManager, 'dirs' | 'replicaDirs'>;
 
@@ -56,5 +58,19 @@ export function fatalDiskFailure(
     `This node cannot work without ${paths}: ${reasons}. Free up space on the disk or repair it, ` +
       'then start the node again.',
     { cause: failed[0]?.failure },
+  );
+}
+
+/** Returns undefined unless `cause` shows that this process cannot create `dir` or write to it. */
+export function explainUnwritableDir(dir: string, cause: unknown): OperatorError | undefined {
+  const { code = '', syscall, path, message } = cause as NodeJS.ErrnoException;
+  // A node also reads other files, and `mkdir` can fail for a parent of the directory.
+  const isAboutDir = syscall === 'mkdir' || `${path}/`.startsWith(`${dir}/`);
+  if (!isAboutDir || !UNWRITABLE_CODES.includes(code)) return undefined;
+  return new OperatorError(
+    ({ formatName }) =>
+      `Cannot write to the data directory ${dir}: ${message}. Make it writable, or choose ` +
+      `another with ${formatName('dataDir')}. If a setting like log.dirs names it, change that.`,
+    { cause },
   );
 }

@@ -1,6 +1,7 @@
 /** Starts planned nodes inside this process, for the library and for the commands. */
 import { OperatorError } from '../../base/operator-error';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
+import { explainUnwritableDir } from '../../broker/open-logs';
 import { type ClientAccess, withClientAccess } from '../../broker/plan/client-access';
 import { withDefaults } from '../../broker/plan/node-plan';
 import { workerFile } from '../../broker/worker-file';
@@ -121,7 +122,11 @@ function claimDir({ disk }: Platform, nodeDir: string): void {
         'of its own.',
     );
   }
-  disk.makeDir(nodeDir);
+  try {
+    disk.makeDir(nodeDir);
+  } catch (error) {
+    throw explainUnwritableDir(nodeDir, error) ?? error;
+  }
 }
 
 /** Starts the nodes, and creates the topics of their plans. If that fails, nothing stays open. */

@@ -1,0 +1,36 @@
+/** A node starts with a data directory to which it cannot write. */
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
+import { startSingleNode } from '../support/single-node';
+import { TestWorld } from '../support/world';
+
+async function startWithFailure(state: string, code: string, path = '/data/file') {
+  const world = new TestWorld();
+  const disk = memoryDisk();
+  const start = () => startSingleNode(world, world.machine('one', disk));
+  if (state === 'empty') disk.makeDir('/data');
+  if (state === 'formatted') await world.outcome((await start()).close());
+
+  const syscall = state === 'missing' ? 'mkdir' : 'open';
+  for (const method of ['makeDir', 'lock', 'replace'] as const) {
+    jest.spyOn(disk, method).mockImplementation(() => {
+      throw Object.assign(new Error(code), { code, syscall, path });
+    });
+  }
+  return start();
+}
+
+describe.each(['missing', 'empty', 'formatted'])('a directory that is %s', (state) => {
+  test.each(['EACCES', 'EPERM', 'EROFS'])('gets advice after %s', async (code) => {
+    await expect(startWithFailure(state, code)).rejects.toThrow(
+      `Cannot write to the data directory /data: ${code}. Make it writable, or choose another`,
+    );
+  });
+});
+
+test('a full disk keeps its own advice', async () => {
+  await expect(startWithFailure('formatted', 'ENOSPC')).rejects.toThrow('Free up space');
+});
+
+test('the data directory is not blamed for a file outside of it', async () => {
+  await expect(startWithFailure('empty', 'EACCES', '/data-password')).rejects.toThrow(/^EACCES$/);
+});
