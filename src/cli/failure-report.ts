@@ -1,12 +1,13 @@
 /**
  * Describes the state of the broker after the command of `ottla exec` has failed: its last
- * warnings, the injected faults, lagging groups and open transactions.
+ * warnings, the injected faults, lagging groups, open transactions and nodes that are down.
  */
 import { LocalizedError } from '../base/localized-error';
 import { errorMessage } from '../base/system-error';
 import { keepProcessAlive } from '../platform/clock/keep-alive';
 import type { Properties } from '../settings/settings';
 import type { TestHelpers } from '../testing/helpers/types';
+import type { ClusterNode } from '../testing/types';
 import { isRequestError } from '../tools/admin/cluster-client';
 import { formatTable } from './admin/command';
 import { describeOpenTransactions, formatTransactionTable } from './admin/transactions';
@@ -16,6 +17,7 @@ type Broker = TestHelpers & { readonly bootstrapServers: string };
 
 interface FailedRun {
   readonly broker: Broker;
+  readonly nodes?: readonly ClusterNode[] | undefined;
   /** The last warnings and errors of the broker's log, as JSON lines. */
   readonly logLines: readonly string[];
   /** One line for each fault that never hit a request. */
@@ -65,7 +67,7 @@ export async function buildFailureReport(run: FailedRun): Promise<string> {
     logFile === undefined
       ? "To get the broker's whole log, add --log-file FILE."
       : `The broker's whole log is in ${logFile} (--log-file).`;
-  const lines = [...sections.flat(), hint];
+  const lines = [...sections.flat(), ...describeOutages(run), hint];
   return [...formatLog(logLines, MAX_LINES - lines.length), ...lines].join('\n');
 }
 
@@ -100,6 +102,14 @@ function formatLog(logLines: readonly string[], maxLines: number): string[] {
     return `  ${time} ${String(level).toUpperCase()} ${event} ${JSON.stringify(fields)}`;
   });
   return ["The broker's last warnings and errors:", ...lines];
+}
+
+/** A failed request is no proof of an outage, because it may only have lacked a login. */
+function describeOutages({ nodes = [] }: FailedRun): string[] {
+  const outages = nodes
+    .filter(({ state }) => state !== 'running')
+    .map(({ nodeId, state }) => `node ${nodeId} was ${state}`);
+  return outages.length === 0 ? [] : [`When the command ended, ${outages.join(' and ')}.`];
 }
 
 async function listFaults({ broker, unusedFaults }: FailedRun): Promise<string[]> {

@@ -56,8 +56,38 @@ test('a command gets signals, and its failure shows lag and open transactions', 
   expect(server.exitCode).toBe(7);
   expect(server.stderr).not.toContain('INFO');
   expect(server.stderr).toContain('--log-file');
+  expect(server.stderr).not.toContain('When the command ended');
   expect(server.stderr).toMatch(/Lagging groups:\n.*\n +billing +Empty +orders +1 +0 +2 +2 +1\n/);
   expect(server.stderr).toMatch(/Open transactions:\n.*\n +pay +Ongoing .* orders-1\n/);
+});
+
+const SECURED = '--users alice --tls';
+
+test.each([
+  { flags: '--nodes 1', calls: { kill: 1 }, outages: 'node 1 was stopped' },
+  { flags: `--nodes 1 ${SECURED}`, calls: { pause: 1 }, outages: 'node 1 was paused' },
+  { flags: '--nodes 3', calls: { pause: 2 }, outages: 'node 2 was paused' },
+  {
+    flags: `--nodes 3 ${SECURED}`,
+    calls: { kill: 1, pause: 3 },
+    outages: 'node 1 was stopped and node 3 was paused',
+  },
+])('with $flags, the report of a failure says: $outages', async ({ flags, calls, outages }) => {
+  const script = `(async () => {
+    for (const [method, node] of Object.entries(${JSON.stringify(calls)})) {
+      await fetch(process.env.OTTLA_URL + '/' + method, {
+        method: 'POST',
+        headers: { authorization: 'Bearer ' + process.env.OTTLA_TOKEN },
+        body: JSON.stringify({ node }),
+      });
+    }
+    process.exitCode = 7;
+  })()`;
+  // The report waits this long for the groups of a broker that is down.
+  const env = { ...ENV, OTTLA_WAIT_TIMEOUT: '100' };
+  const { stderr } = await run(process.execPath, exec(script, ...flags.split(' ')), { env });
+  expect(stderr).toContain(`\nWhen the command ended, ${outages}.\n`);
+  expect(stderr).not.toContain(': unknown (');
 });
 
 test('the report of a failure has at most 20 lines, however much has gone wrong', async () => {

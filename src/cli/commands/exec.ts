@@ -144,7 +144,7 @@ async function startBroker(flagOptions: BrokerOptions): Promise<ExecBroker> {
 
 /** Prints what the broker knows about why the command may have failed. */
 async function explainFailure(
-  { broker, access, files, log, context, options }: ExecBroker,
+  { broker, nodes, access, files, log, context, options }: ExecBroker,
   { program }: Command,
   exitCode: number,
   unusedFaults: string | undefined,
@@ -164,6 +164,7 @@ async function explainFailure(
   const caFile = files?.caCertificate ?? '';
   const report = await buildFailureReport({
     broker,
+    nodes,
     logLines: log.recentProblems,
     unusedFaults,
     logFile: options.logFile,

@@ -21,7 +21,7 @@ import { createDuplicateCounter } from './duplicate';
 import { lockUntilExit } from './local-socket';
 import { buildCommandVariables, checkExports } from './variables';
 
-export interface StartedBroker extends Pick<Deployment, 'failed' | 'access'> {
+export interface StartedBroker extends Pick<Deployment, 'failed' | 'access' | 'nodes'> {
   readonly broker: TestBroker;
   /** The files that clients need for a login or for TLS, if they need either. */
   readonly files?: ClientFiles | undefined;
@@ -49,6 +49,7 @@ export async function startForTests(
     helpers: broker,
     failed,
     access,
+    nodes,
   } = await keepProcessAlive(async () =>
     runNodes(await planClusters(nodeOptions, platform), nodeOptions, platform),
   );
@@ -56,7 +57,7 @@ export async function startForTests(
 
   const files = access && writeClientFiles(access, broker.bootstrapServers);
   Object.assign(broker.env, buildCommandVariables(options, broker, files));
-  return { broker, failed, access, files };
+  return { broker, failed, access, nodes, files };
 }
 
 /** Returns a message about the injected faults that never hit a request, if there are any. */

@@ -38,6 +38,8 @@ export interface Deployment extends Pick<KafkaNode, 'failed' | 'stop'> {
   readonly clusters: readonly (readonly RunningNode[])[];
   /** The test helpers of the first cluster. */
   readonly helpers?: TestBroker | undefined;
+  /** The nodes that those helpers can kill or pause. */
+  readonly nodes?: readonly EmbeddedNode[] | undefined;
   /** Undefined if clients need neither a password nor TLS. */
   readonly access: StoredAccess | undefined;
   /** Opens the missing HTTP ports of the selected nodes, or rejects with an OperatorError. */
@@ -67,6 +69,7 @@ export async function runEmbedded(
       clusters: clusters.map(({ nodes }) => nodes.map(toRunningNode)),
       access,
       helpers: options.control ? await addHelpers(firstCluster, options, access) : undefined,
+      nodes: firstCluster.nodes,
       failed: Promise.race(clusters.map(({ failed }) => failed)),
       async openHttpPorts(isWanted) {
         for (const cluster of clusters) await cluster.openHttpPorts(isWanted);
