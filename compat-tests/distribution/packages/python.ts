@@ -119,8 +119,8 @@ const isolation: Case = {
       const lines = stdout.match(/^(PASSED|FAILED|ERROR) .*/gm) ?? [];
       const wrongLines = lines.filter((line) => !VERDICTS.some((verdict) => verdict.test(line)));
       equal(wrongLines.length, 0, `Wrong verdicts:\n${wrongLines.join('\n')}\n${stdout}`);
-      match(stdout, /2 failed, 21 passed, 3 skipped, 6 errors, 2 rerun/);
-      deepEqual(stderr.match(/ottla: A setup reads \w+/g), ['ottla: A setup reads orders']);
+      match(stdout, /2 failed, 27 passed, 3 skipped, 7 errors, 2 rerun/);
+      deepEqual(stderr.match(/(?<=ottla: A setup reads )\w+/g), ['orders', 'indirect']);
     }),
 };
 

@@ -243,10 +243,16 @@ def kafka(kafka_session: Broker, _ottla_clean: None) -> Broker:
 
 
 def _find_setup_ids(request: pytest.FixtureRequest, names: Iterable[str]) -> Iterator[str]:
-    """A name can mean another fixture in each file. pytest has no public way to look it up."""
-    for name in names:
+    """Yields the ids of these fixtures, and of all that they request, directly or not.
+
+    A name can mean another fixture in each file. pytest has no public way to look it up.
+    """
+    all_names = list(names)
+    # The loop also visits the names that it appends.
+    for name in all_names:
         for fixturedef in reversed(request._arg2fixturedefs.get(name) or ()):
             yield str(id(fixturedef))
+            all_names += [other for other in fixturedef.argnames if other not in all_names]
             # An overridden fixture runs only if the overriding one requests it.
             if name not in fixturedef.argnames:
                 break

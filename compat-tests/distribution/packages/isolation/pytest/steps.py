@@ -3,7 +3,7 @@
 import time
 from datetime import timedelta
 
-from confluent_kafka import Producer
+from confluent_kafka import Consumer, Producer, TopicPartition
 
 YEAR = timedelta(days=365)
 
@@ -17,6 +17,20 @@ def change_state(kafka):
 def seed(kafka, value):
     kafka.produce("orders", value=value, partition=0)
     return kafka.snapshot()
+
+
+def send(kafka, topic, value):
+    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers})
+    producer.produce(topic, value, partition=0)
+    assert producer.flush(60) == 0
+
+
+def load(kafka, topic):
+    """Looks up the start of the topic, as a service does, and returns its values."""
+    consumer = Consumer({"bootstrap.servers": kafka.bootstrap_servers, "group.id": "loader"})
+    consumer.get_watermark_offsets(TopicPartition(topic, 0), timeout=60)
+    consumer.close()
+    return [message.text for message in kafka.messages(topic)]
 
 
 def assert_finds(kafka, *values):

@@ -1,21 +1,7 @@
 """These fixtures write with their own client, because produce() would be refused."""
 
 import pytest
-from confluent_kafka import Consumer, Producer, TopicPartition
-
-
-def send(kafka, topic, value):
-    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers})
-    producer.produce(topic, value, partition=0)
-    assert producer.flush(60) == 0
-
-
-def load(kafka, topic):
-    """Looks up the start of the topic, as a service does, and returns its values."""
-    consumer = Consumer({"bootstrap.servers": kafka.bootstrap_servers, "group.id": "loader"})
-    consumer.get_watermark_offsets(TopicPartition(topic, 0), timeout=60)
-    consumer.close()
-    return [message.text for message in kafka.messages(topic)]
+from steps import load, send
 
 
 @pytest.fixture(scope="module")
