@@ -186,7 +186,7 @@ export class KafkaNode implements TestableNode {
       const cause = node.#diskFailure ?? node.#quorum?.raftClient.failure ?? error;
       const diskError = node.#metadataDir?.failure?.cause ?? cause;
       await node.#close(-1);
-      throw explainUnwritableDir(node.#dirs.metadata, diskError) ?? cause;
+      throw explainUnwritableDir(node.#dirs.all, diskError) ?? cause;
     }
   }
 

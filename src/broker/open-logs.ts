@@ -7,7 +7,7 @@ import type { LoadProgress, LogManager } from '../storage/log-manager';
 import { checkDirIdentities } from './format/log-dirs';
 
 const PROGRESS_INTERVAL_MS = 2_000;
-const UNWRITABLE_CODES = ['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'ENOENT', 'EEXIST'];
+const UNWRITABLE_CODES = ['EACCES', 'EPERM', 'EROFS', 'ENOTDIR'];
 
 export type UsedDirs = Pick<LogManager, 'dirs' | 'replicaDirs'>;
 
@@ -61,16 +61,16 @@ export function fatalDiskFailure(
   );
 }
 
-/** Returns undefined unless `cause` shows that this process cannot create `dir` or write to it. */
-export function explainUnwritableDir(dir: string, cause: unknown): OperatorError | undefined {
+/** Returns undefined unless `cause` shows that one of `dirs` cannot be created or written to. */
+export function explainUnwritableDir(dirs: readonly string[], cause: unknown): Error | undefined {
   const { code = '', syscall, path, message } = cause as NodeJS.ErrnoException;
-  // A node also reads other files, and `mkdir` can fail for a parent of the directory.
-  const isAboutDir = syscall === 'mkdir' || `${path}/`.startsWith(`${dir}/`);
+  // A node also reads other files, and `mkdir` can fail for a parent of a directory.
+  const isAboutDir = syscall === 'mkdir' || dirs.some((dir) => `${path}/`.startsWith(`${dir}/`));
   if (!isAboutDir || !UNWRITABLE_CODES.includes(code)) return undefined;
   return new OperatorError(
     ({ formatName }) =>
-      `Cannot write to the data directory ${dir}: ${message}. Make it writable, or choose ` +
-      `another with ${formatName('dataDir')}. If a setting like log.dirs names it, change that.`,
+      `Cannot write to the data directory: ${message}. Make it writable, or choose another with ` +
+      `${formatName('dataDir')}. If a setting like log.dirs names it, change that.`,
     { cause },
   );
 }

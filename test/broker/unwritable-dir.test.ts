@@ -22,7 +22,7 @@ async function startWithFailure(state: string, code: string, path = '/data/file'
 describe.each(['missing', 'empty', 'formatted'])('a directory that is %s', (state) => {
   test.each(['EACCES', 'EPERM', 'EROFS'])('gets advice after %s', async (code) => {
     await expect(startWithFailure(state, code)).rejects.toThrow(
-      `Cannot write to the data directory /data: ${code}. Make it writable, or choose another`,
+      `Cannot write to the data directory: ${code}. Make it writable, or choose another`,
     );
   });
 });

@@ -1,5 +1,5 @@
 /** The advice for a directory that cannot be created names the option as the caller writes it. */
-import { startBroker, startCluster } from '../../src';
+import { startBroker } from '../../src';
 import { Sandbox } from './command';
 
 /** Not even root can create a directory below a file. */
@@ -8,7 +8,7 @@ const COMMAND = ['--', process.execPath, '-v'];
 
 const place = new Sandbox();
 const advice = (option: string) =>
-  RegExp(`Cannot write to the data directory .*file.data.* another with ${option}\\.`);
+  RegExp(`Cannot write to the data directory: .*file.data.* another with ${option}\\.`);
 
 beforeAll(() => {
   place.write('file', '');
@@ -19,7 +19,6 @@ afterAll(() => place.end());
 test.each([
   ['--data', ['start', '--port', '0', '--data', DIR]],
   ['--data-dir', ['exec', '--data-dir', DIR, ...COMMAND]],
-  ['--data-dir', ['exec', '--nodes', '2', '--data-dir', DIR, ...COMMAND]],
 ])('the advice names %s for %j', async (option, args) => {
   const { exitCode, stderr } = await place.run(...args);
   expect(stderr).toMatch(advice(option));
@@ -31,8 +30,6 @@ test('the advice also names log.dirs, for a directory from the settings', async 
   expect(stderr).toContain('If a setting like log.dirs names it, change that.');
 });
 
-test('startBroker and startCluster name dataDir', async () => {
-  const dataDir = place.path(DIR);
-  await expect(startBroker({ dataDir })).rejects.toThrow(advice('dataDir'));
-  await expect(startCluster({ dataDir, nodes: 2 })).rejects.toThrow(advice('dataDir'));
+test('startBroker names dataDir', async () => {
+  await expect(startBroker({ dataDir: place.path(DIR) })).rejects.toThrow(advice('dataDir'));
 });

@@ -1,7 +1,6 @@
 /** Starts planned nodes inside this process, for the library and for the commands. */
 import { OperatorError } from '../../base/operator-error';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
-import { explainUnwritableDir } from '../../broker/open-logs';
 import { type ClientAccess, withClientAccess } from '../../broker/plan/client-access';
 import { withDefaults } from '../../broker/plan/node-plan';
 import { workerFile } from '../../broker/worker-file';
@@ -122,11 +121,7 @@ function claimDir({ disk }: Platform, nodeDir: string): void {
         'of its own.',
     );
   }
-  try {
-    disk.makeDir(nodeDir);
-  } catch (error) {
-    throw explainUnwritableDir(nodeDir, error) ?? error;
-  }
+  disk.makeDir(nodeDir);
 }
 
 /** Starts the nodes, and creates the topics of their plans. If that fails, nothing stays open. */
