@@ -184,9 +184,9 @@ export class KafkaNode implements TestableNode {
     } catch (error) {
       // If the disk or the metadata log has failed, all other errors are consequences of that.
       const cause = node.#diskFailure ?? node.#quorum?.raftClient.failure ?? error;
-      const diskError = node.#metadataDir?.failure?.cause ?? cause;
+      const systemError = node.#metadataDir?.failure?.cause ?? cause;
       await node.#close(-1);
-      throw explainUnwritableDir(node.#dirs.all, diskError) ?? cause;
+      throw explainUnwritableDir(node.#dirs.all, systemError) ?? cause;
     }
   }
 

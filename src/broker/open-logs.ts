@@ -7,7 +7,7 @@ import type { LoadProgress, LogManager } from '../storage/log-manager';
 import { checkDirIdentities } from './format/log-dirs';
 
 const PROGRESS_INTERVAL_MS = 2_000;
-const UNWRITABLE_CODES = ['EACCES', 'EPERM', 'EROFS', 'ENOTDIR'];
+const UNWRITABLE_CODES = ['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'ENOENT'];
 
 export type UsedDirs = Pick<LogManager, 'dirs' | 'replicaDirs'>;
 
@@ -65,7 +65,7 @@ export function fatalDiskFailure(
 export function explainUnwritableDir(dirs: readonly string[], cause: unknown): Error | undefined {
   const { code = '', syscall, path, message } = cause as NodeJS.ErrnoException;
   // A node also reads other files, and `mkdir` can fail for a parent of a directory.
-  const isAboutDir = syscall === 'mkdir' || dirs.some((dir) => `${path}/`.startsWith(`${dir}/`));
+  const isAboutDir = syscall === 'mkdir' || dirs.some((dir) => path?.startsWith(dir));
   if (!isAboutDir || !UNWRITABLE_CODES.includes(code)) return undefined;
   return new OperatorError(
     ({ formatName }) =>

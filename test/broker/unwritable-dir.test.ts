@@ -27,10 +27,14 @@ describe.each(['missing', 'empty', 'formatted'])('a directory that is %s', (stat
   });
 });
 
+test('a directory whose parent cannot be created gets advice', async () => {
+  await expect(startWithFailure('missing', 'EROFS', '/')).rejects.toThrow('Make it writable');
+});
+
 test('a full disk keeps its own advice', async () => {
   await expect(startWithFailure('formatted', 'ENOSPC')).rejects.toThrow('Free up space');
 });
 
 test('the data directory is not blamed for a file outside of it', async () => {
-  await expect(startWithFailure('empty', 'EACCES', '/data-password')).rejects.toThrow(/^EACCES$/);
+  await expect(startWithFailure('empty', 'EACCES', '/password')).rejects.toThrow(/^EACCES$/);
 });

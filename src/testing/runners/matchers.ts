@@ -222,9 +222,9 @@ function describeFailedAssertion(error: Error): string | undefined {
   }
   if (HELPER_PREFIX.test(error.message)) return error.message.replace(HELPER_PREFIX, '');
 
-  // Each LocalizedError and ArgumentError has a `text`, whatever its name is.
-  const isExpected = error.name === 'NoResponseError' || 'text' in Object(error);
-  return isExpected ? error.message : undefined;
+  // LocalizedError and ArgumentError have subclasses with many names, but all inherit `text`.
+  const isLocalized = 'text' in Object.getPrototypeOf(error);
+  return isLocalized || error.name === 'NoResponseError' ? error.message : undefined;
 }
 
 function checkBroker(callText: string, broker: unknown): asserts broker is MessageHelpers {

@@ -81,6 +81,7 @@ export class AdvertisedAddressLog {
       topic: destination.topic,
       group: group === undefined ? null : shorten(group),
     };
+    // Like those of the other logs, this limit applies to the real address, and not to the origin.
     this.entries.add(`${listener} ${advertised.host}`, advertised, nowMs);
   }
 

@@ -137,7 +137,7 @@ describe.each(['local', 'remote'])('the stack for a %s broker', (kind) => {
 
   test('starts in a predicate that throws', async () => {
     function brokenPredicate(): never {
-      throw new Error('a bug in the test');
+      throw Object.assign(new Error('a bug in the test'), { text: 'a field of its own' });
     }
     const assertion = expect(subject).not.toHaveMessage('orders', brokenPredicate, NOW);
     expect(await getFirstFrame(assertion)).toContain('brokenPredicate');

@@ -1,5 +1,4 @@
 /** Triggers each cause with single requests, and checks that resolved problems are dropped. */
-import { connect } from 'node:net';
 import { type Explanation, startCluster } from '../../../src';
 import { Fetch } from '../../../src/protocol/apis/fetch';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
@@ -11,7 +10,7 @@ import { checkReplication } from '../../../src/tools/explain/producers';
 import { eventually } from '../../support/eventually';
 import { channelTo } from '../../testing/helpers/support';
 import { GroupClient } from '../console/groups-support';
-import { type Fixture, RawClient, startFixture } from './raw-fixture';
+import { type Fixture, RawClient, sendHttpRequest, startFixture } from './raw-fixture';
 
 const ALL_CLEAR = /nothing (is )?wrong|give it time|healthy|probably|possibly|likely/i;
 
@@ -119,10 +118,7 @@ test.each([{ loseResponse: true }, { error: 'REQUEST_TIMED_OUT' }] as const)(
 
 test('a client that speaks another protocol is never the cause for a group', async () => {
   await using fixture = await startFixture();
-  const probe = () => {
-    const socket = connect(fixture.broker.port, '127.0.0.1').end('GET / HTTP/1.1\r\n\r\n');
-    return new Promise((resolve) => socket.on('error', resolve).on('close', resolve).resume());
-  };
+  const probe = () => sendHttpRequest(fixture, '127.0.0.1');
   await probe();
   await expectCause(fixture, 'no-group', true, /may be unrelated.*HTTP/);
   const member = await reader(fixture);

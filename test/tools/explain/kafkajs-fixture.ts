@@ -50,7 +50,7 @@ export class Fixture<Broker extends Target = Target> implements AsyncDisposable 
   kafka({ clientId = 'shop', user = 'admin', password = USERS[user] }: ConsumerOptions = {}) {
     const retry: KafkaConfig['retry'] = { initialRetryTime: 10, maxRetryTime: 100, retries: 5 };
     return new Kafka({
-      // The sentences name the client's address, and `localhost` can have two.
+      // The sentence about a failed login names the address from which the client bootstraps.
       brokers: this.broker.brokers.map((address) => address.replace('localhost', '127.0.0.1')),
       sasl: { mechanism: 'plain', username: user, password },
       clientId,

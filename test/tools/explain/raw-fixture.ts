@@ -1,4 +1,5 @@
 /** A broker whose time only the test moves, and clients that send single requests to it. */
+import { connect } from 'node:net';
 import { type StartBrokerOptions, startBroker } from '../../../src';
 import { monotonicMs, wallMs } from '../../../src/base/times';
 import { Fetch } from '../../../src/protocol/apis/fetch';
@@ -172,4 +173,10 @@ export async function disconnect(fixture: Fixture, ...clients: RawClient[]) {
   for (const { client } of clients) client.close();
   // The broker sees the end of a connection before it responds on a new one.
   await fixture.client('probe').client.fetchMetadata([]);
+}
+
+/** The broker closes a connection that speaks another protocol. */
+export function sendHttpRequest({ broker }: Fixture, host: string): Promise<unknown> {
+  const socket = connect(broker.port, host).end('GET / HTTP/1.1\r\n\r\n');
+  return new Promise((resolve) => socket.on('error', resolve).on('close', resolve).resume());
 }

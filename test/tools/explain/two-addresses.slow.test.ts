@@ -2,7 +2,6 @@
  * Where `localhost` is also `::1`, librdkafka picks an address at random for each connection. These
  * clients connect to the literal addresses, so the tests do not depend on what `localhost` is here.
  */
-import { connect } from 'node:net';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
 import { Errors } from '../../../src/protocol/errors';
 import { type Acl, createAcls } from '../../../src/tools/admin/acls';
@@ -10,7 +9,13 @@ import { isSameClient } from '../../../src/tools/explain/connections';
 import { formatOrigin, isOriginOfHost } from '../../../src/tools/observer/reports/evidence';
 import { eventually } from '../../support/eventually';
 import { skipWithoutIpv6 } from '../../support/skip';
-import { disconnect, type Fixture, type RawClient, startFixture } from './raw-fixture';
+import {
+  disconnect,
+  type Fixture,
+  type RawClient,
+  sendHttpRequest,
+  startFixture,
+} from './raw-fixture';
 
 const WRONG_ADDRESS = { 'advertised.listeners': 'PLAINTEXT://kafka.invalid:9092' };
 const WITH_ACLS = {
@@ -19,12 +24,6 @@ const WITH_ACLS = {
 };
 
 const explainBilling = async ({ broker }: Fixture) => (await broker.explain('billing'))[0];
-
-/** The broker closes a connection that speaks another protocol. */
-function sendHttpRequest({ broker }: Fixture, host: string): Promise<unknown> {
-  const socket = connect(broker.port, host).end('GET / HTTP/1.1\r\n\r\n');
-  return new Promise((resolve) => socket.on('error', resolve).on('close', resolve).resume());
-}
 
 function createOrdersAcl(host: string, permission: Acl['permission']): Acl {
   const resource = { resourceType: 'topic', name: 'orders', patternType: 'literal' } as const;

@@ -1,4 +1,4 @@
-"""The warning about a removed seed counts all fixtures that a setup requests, and no others."""
+"""A setup's warning and its reset depend on all fixtures that it requests, and on no others."""
 
 import pytest
 from steps import load, send
@@ -46,7 +46,7 @@ class TestWriteAfterTheStart:
 
 
 class TestWriteAfterAnotherStart(TestWriteAfterTheStart):
-    pass
+    """Runs both fixtures again, after a reset has removed what the writer wrote."""
 
 
 @pytest.fixture(scope="module")
