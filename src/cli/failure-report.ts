@@ -52,7 +52,7 @@ export async function buildFailureReport(run: FailedRun): Promise<string> {
   const sections = await keepProcessAlive(() =>
     Promise.all([
       buildSection('Injected faults', listFaults(run), (faults) => faults.join('\n')),
-      buildSection('Lagging groups', findLaggingPartitions(broker), (rows) =>
+      buildSection('Lagging groups', findLaggingPartitions(run), (rows) =>
         formatTable(rows, LAG_COLUMNS),
       ),
       buildSection(
@@ -119,7 +119,9 @@ async function listFaults({ broker, unusedFaults }: FailedRun): Promise<string[]
 }
 
 /** If the number of unread records is unknown, a partition lags unless it was never written to. */
-async function findLaggingPartitions(broker: Broker) {
+async function findLaggingPartitions({ broker, nodes }: FailedRun) {
+  // The helper would wait for a node until its timeout.
+  if (nodes?.every(({ state }) => state !== 'running')) return [];
   const groups = await broker.groups();
   return groups.flatMap(({ groupId, state, partitions }) =>
     partitions

@@ -83,8 +83,8 @@ test.each([
     }
     process.exitCode = 7;
   })()`;
-  // The report waits this long for the groups of a broker that is down.
-  const env = { ...ENV, OTTLA_WAIT_TIMEOUT: '100' };
+  // The report must not wait for the only node. Beside a running node, it waits for the others.
+  const env = { ...ENV, OTTLA_WAIT_TIMEOUT: flags.startsWith('--nodes 1') ? '3600000' : '100' };
   const { stderr } = await run(process.execPath, exec(script, ...flags.split(' ')), { env });
   expect(stderr).toContain(`\nWhen the command ended, ${outages}.\n`);
   expect(stderr).not.toContain(': unknown (');
