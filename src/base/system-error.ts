@@ -30,5 +30,7 @@ export function asError(thrown: unknown): Error {
   return isError ? (thrown as Error) : new Error(String(thrown));
 }
 
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+const isObject = (
+  value: unknown,
+): value is { readonly code?: unknown; readonly message?: unknown; readonly errors?: unknown } =>
   typeof value === 'object' && value !== null;
