@@ -38,13 +38,9 @@ interface Expectation {
   readonly call: Text;
 }
 
-class WrongCountError extends OperatorError {
-  override readonly name = 'WrongCountError';
-}
-
 /**
  * Returns the matching messages if there are exactly `count`. Rejects with TimeoutError if too few
- * arrive or a service stays busy, and with WrongCountError if the final count differs.
+ * arrive or a service stays busy, and with OperatorError if the final count differs.
  */
 export async function expectMessages(
   source: MessageSource,
@@ -76,7 +72,7 @@ export async function expectMessages(
   const lines = matches
     .slice(0, MAX_SHOWN_MESSAGES)
     .map((match) => formatMessageLine(topic, match));
-  throw new WrongCountError([heading, ...lines].join('\n'));
+  throw new OperatorError([heading, ...lines].join('\n'));
 }
 
 /** Returns all matches as soon as there are too many, or undefined after `durationMs`. */
