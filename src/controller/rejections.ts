@@ -29,5 +29,6 @@ export const MAX_RECORDS_PER_REQUEST = 10_000;
 /** Rejects the whole request if it needs too many records. */
 export function checkRecordCount(records: number): void {
   if (records <= MAX_RECORDS_PER_REQUEST) return;
-  reject('POLICY_VIOLATION', 'Unable to perform excessively large batch operation.');
+  const limit = `One request can write at most ${MAX_RECORDS_PER_REQUEST} metadata records.`;
+  reject('POLICY_VIOLATION', `${limit} Split it into smaller requests.`);
 }

@@ -26,8 +26,9 @@ export function manualAssignmentError(
   replicationFactor: number | undefined,
 ): Rejected | undefined {
   const invalid = (message: string): Rejected => rejected('INVALID_REPLICA_ASSIGNMENT', message);
+  if (replicas.length === 0) return invalid('A partition has no replicas. Assign it a broker.');
+  // Kafka's PlaintextAdminIntegrationTest compares the three messages that start like this.
   const assignment = 'The manual partition assignment includes';
-  if (replicas.length === 0) return invalid(`${assignment} an empty replica list.`);
   let previous: NodeId | undefined;
   for (const id of [...replicas].sort((a, b) => a - b)) {
     const broker = context.image.broker(id);
@@ -35,7 +36,9 @@ export function manualAssignmentError(
       return invalid(`${assignment} broker ${id}, but no such broker is registered.`);
     }
     if (!hasUncordonedDirectory(broker)) {
-      return invalid(`${assignment} broker ${id}, but all its log directories are cordoned.`);
+      return invalid(
+        `Broker ${id} takes no new replicas: cordoned.log.dirs has all its directories.`,
+      );
     }
     if (id === previous) return invalid(`${assignment} the broker ${id} more than once.`);
     previous = id;
@@ -70,7 +73,7 @@ export function newPartition(
   };
 }
 
-/** Kafka's error message if all chosen replicas are fenced. */
-export const allReplicasFencedMessage = (replicationFactor: number): string =>
-  `Unable to replicate the partition ${replicationFactor} time(s): All brokers are currently ` +
-  'fenced or in controlled shutdown.';
+/** The error message if `newPartition` finds no active replica. */
+export const noActiveReplicaMessage = (index: number, replicas: readonly NodeId[]): string =>
+  `Partition ${index} would have no leader, because each of its brokers (${replicas.join(', ')}) ` +
+  'is fenced or shutting down. It needs one that is running.';

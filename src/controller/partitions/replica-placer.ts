@@ -34,20 +34,19 @@ export function placeReplicas(
 ): Placement {
   const unfenced = brokers.filter((broker) => !broker.isFenced).length;
   if (replicationFactor <= 0) {
-    return impossible(
-      `Invalid replication factor ${replicationFactor}: the replication factor must be positive.`,
-    );
+    return impossible(`The replication factor is ${replicationFactor}. Use 1 or more.`);
   }
   if (unfenced === 0) {
     return impossible(
-      'All brokers are currently fenced, or have all their log directories cordoned.',
+      'No broker takes new replicas: each is fenced, shutting down or cordoned. ' +
+        'Start or uncordon one.',
     );
   }
   if (replicationFactor > brokers.length) {
+    // The FrameWorks CLI retries if the message contains "broker(s) are registered".
     return impossible(
-      `The target replication factor of ${replicationFactor} cannot be reached because only ` +
-        `${brokers.length} broker(s) are registered or some brokers have all their log ` +
-        'directories cordoned.',
+      `The replication factor is ${replicationFactor}, but only ${brokers.length} ` +
+        'broker(s) are registered and take new replicas. Use fewer replicas, or add brokers.',
     );
   }
   const rackList = new RackList(brokers, unfenced, random);

@@ -74,7 +74,7 @@ function errorIn(creation: Creation, metadataVersion: number): Rejected | undefi
   const { host } = creation;
   if (host === ANY_HOST || !host.includes('/')) return undefined;
   if (!supports.cidrAcls(metadataVersion)) {
-    const version = 'CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.';
+    const version = 'To use a network as the host, upgrade metadata.version to 4.4-IV1 or later.';
     return rejected('UNSUPPORTED_VERSION', version);
   }
   if (parseNetwork(host) !== undefined) return undefined;
@@ -84,7 +84,7 @@ function errorIn(creation: Creation, metadataVersion: number): Rejected | undefi
 function problemWith(creation: Creation): string | undefined {
   const { resourceType, resourceName, resourcePatternType, operation, permissionType } = creation;
   if (resourceType === RESOURCES.cluster && resourceName !== CLUSTER_NAME) {
-    return `The only valid name for the CLUSTER resource is ${CLUSTER_NAME}`;
+    return `An ACL for the cluster needs the resource name ${CLUSTER_NAME}, not '${resourceName}'.`;
   }
   if (resourceName === '') return 'Invalid empty resource name';
   if (!isKnownCode(RESOURCES, resourceType)) return `Invalid resourceType ${resourceType}`;
@@ -94,12 +94,9 @@ function problemWith(creation: Creation): string | undefined {
   if (!isKnownCode(OPERATIONS, operation)) return `Invalid operation ${operation}`;
   if (!isKnownCode(PERMISSIONS, permissionType)) return `Invalid permissionType ${permissionType}`;
   if (!creation.principal.includes(':')) {
-    return (
-      `Could not parse principal from \`${creation.principal}\` ` +
-      '(no colon is present separating the principal type from the principal name)'
-    );
+    return `The principal '${creation.principal}' has no type. Write it like User:alice.`;
   }
-  return creation.host === '' ? 'Host pattern cannot be null or empty' : undefined;
+  return creation.host === '' ? 'The host is empty. Use * for any host.' : undefined;
 }
 
 export function deleteAcls(
@@ -127,7 +124,7 @@ export function deleteAcls(
     listed += matching.length;
     for (const { id } of matching) deletedIds.add(id);
     if (deletedIds.size > MAX_DELETED) {
-      const tooMany = `Cannot remove more than ${MAX_DELETED} acls in a single delete operation.`;
+      const tooMany = `The filters match over ${MAX_DELETED} ACLs. Delete fewer per request.`;
       reject('INVALID_REQUEST', tooMany);
     }
     const matchingAcls = matching.map(({ id: _id, unknownTags: _tags, ...acl }) => ({

@@ -48,7 +48,7 @@ export function alterClientQuotas(
     const key = quotaKey(entity);
     const isRepeated = results.has(key) || new Set(ops.map((op) => op.key)).size < ops.length;
     const changes = isRepeated
-      ? invalid(`Ignoring duplicate entity ${formatEntity(entity)}`)
+      ? invalid(`The request repeats the entity ${formatEntity(entity)} or one of its quotas.`)
       : changesOf(context, entity, ops);
     if (!isRejected(changes)) records.push(...changes);
     results.set(key, { entity, ...(isRejected(changes) ? changes : rejected('NONE')) });
@@ -97,19 +97,18 @@ function changesOf(
 
 /** The quotas that an entity can have, or the error if there is no such entity. */
 function quotasOf(entity: Entity): ReadonlyMap<string, QuotaType> | Rejected {
-  if (entity.length === 0) return invalid('Invalid empty client quota entity');
+  if (entity.length === 0) return invalid('The entity is empty. Name a user, client-id or ip.');
   for (const { type, name } of entity) {
     if (type !== 'user' && type !== 'client-id' && type !== 'ip') {
-      return invalid(`Unhandled client quota entity type: ${type}`);
+      return invalid(`The entity type '${type}' does not exist. Use user, client-id or ip.`);
     }
     if (name === '') return invalid(`Empty ${type} not supported`);
   }
   const ip = entity.find(({ type }) => type === 'ip');
   if (ip === undefined) return USER_AND_CLIENT_QUOTAS;
   if (entity.length > 1) {
-    return invalid(
-      'Invalid quota entity combination, IP entity should not be combined with User or ClientId',
-    );
+    // Kafka's ClientQuotasRequestTest looks for the words before the colon.
+    return invalid('Invalid quota entity combination: set the quota of an ip in its own entity.');
   }
   // Unlike Kafka, this does not resolve the names of hosts.
   if (ip.name !== null && normalizedIp(ip.name) === undefined) {
@@ -121,10 +120,7 @@ function quotasOf(entity: Entity): ReadonlyMap<string, QuotaType> | Rejected {
 function valueError(type: QuotaType | undefined, key: string, value: number): string | undefined {
   if (type === undefined) return `Invalid configuration key ${key}`;
   if (value <= 0) return `Quota ${key} must be greater than 0`;
-  if (value > type.greatest) {
-    const name = type === IP_QUOTAS.get(key) ? 'an INT' : 'a LONG';
-    return `Proposed value for ${key} is too large for ${name}.`;
-  }
-  if (type.isInteger && value % 1 > 1e-6) return `${key} cannot be a fractional value.`;
+  if (value > type.greatest) return `${key} is ${value}, but its maximum is ${type.greatest}.`;
+  if (type.isInteger && value % 1 > 1e-6) return `${key} must be an integer, not ${value}.`;
   return undefined;
 }

@@ -209,6 +209,7 @@ function altered(
     case 'SUBTRACT': {
       const definition = TABLES[resource.type]?.get(name);
       if (definition?.type !== 'list') {
+        // Kafka's PlaintextAdminIntegrationTest compares this message.
         return rejected(
           'INVALID_CONFIG',
           `Can't ${operation} to key ${name} because its type is not LIST.`,
@@ -287,13 +288,15 @@ function validateRecord(
     if (resource.name !== '') {
       return rejected(
         'INVALID_CONFIG',
-        'Broker-level min.insync.replicas cannot be altered while ELR is enabled.',
+        'Eligible leader replicas (ELR) need the same min.insync.replicas on all brokers. ' +
+          'Change it for the cluster or for a topic.',
       );
     }
     if (value === null) {
       return rejected(
         'INVALID_CONFIG',
-        'Cluster-level min.insync.replicas cannot be removed while ELR is enabled.',
+        'Eligible leader replicas (ELR) need a min.insync.replicas for the cluster. ' +
+          'Set a value instead of deleting it.',
       );
     }
   }
@@ -301,16 +304,14 @@ function validateRecord(
     if (!supports.cordonedDirectories(context.metadataVersion)) {
       return rejected(
         'INVALID_CONFIG',
-        'The cordoned.log.dirs configuration value cannot be set because it requires ' +
-          'metadata.version >= 4.3-IV0',
+        'To use cordoned.log.dirs, upgrade metadata.version to 4.3-IV0 or later.',
       );
     }
   }
   if ((value?.length ?? 0) > MAX_VALUE_LENGTH) {
     return rejected(
       'INVALID_CONFIG',
-      'The configuration value cannot be added because it exceeds the maximum value size of ' +
-        `${MAX_VALUE_LENGTH} bytes.`,
+      `The value of ${name} is too long. Use at most ${MAX_VALUE_LENGTH} characters.`,
     );
   }
   return undefined;
@@ -326,7 +327,7 @@ function validateResource(
   switch (resource.type) {
     case 'topic': {
       if (resource.name === '') {
-        return rejected('INVALID_REQUEST', 'Default topic resources are not allowed.');
+        return rejected('INVALID_REQUEST', 'The resource name is empty. Name a topic.');
       }
       const nameError = topicNameError(resource.name);
       if (nameError !== undefined) return rejected('INVALID_TOPIC_EXCEPTION', nameError);
@@ -342,7 +343,7 @@ function validateResource(
       );
     case 'group':
       if (resource.name === '') {
-        return rejected('INVALID_REQUEST', 'Default group resources are not allowed.');
+        return rejected('INVALID_REQUEST', 'The resource name is empty. Name a group.');
       }
       return rejectedSetting(
         validateGroupSettings(all, (name) => settings.brokerValue(name) ?? ''),
@@ -372,11 +373,9 @@ function validateExistence(
 
 function validateBrokerName(name: string): Rejected | undefined {
   if (name === '') return undefined;
-  if (!/^[+-]?[0-9]+$/.test(name)) {
-    return rejected('INVALID_REQUEST', 'Unable to parse broker name as a base 10 number.');
-  }
-  if (Number(name) < 0) return rejected('INVALID_REQUEST', 'Invalid negative broker ID.');
-  return undefined;
+  if (/^[+-]?[0-9]+$/.test(name) && Number(name) >= 0) return undefined;
+  const message = `'${name}' is not a node id. Use 0 or more, or an empty name for all brokers.`;
+  return rejected('INVALID_REQUEST', message);
 }
 
 /** Eligible leader replicas depend on min.insync.replicas, so a new value clears them. */

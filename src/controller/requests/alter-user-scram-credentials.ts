@@ -31,9 +31,10 @@ export function alterUserScramCredentials(
     const mechanism = SCRAM_MECHANISMS.find((known) => known.type === type);
     let outcome: MetadataRecord | Rejected;
     if (records.delete(user)) {
-      const message = 'A user credential cannot be altered twice in the same request';
+      const message = 'The request has several changes for this user. Send one request for each.';
       outcome = rejected('DUPLICATE_RESOURCE', message);
     } else if (!supports.scram(image.metadataVersion)) {
+      // Kafka's AlterUserScramCredentialsRequestTest compares this message.
       const message = 'The current metadata.version does not support SCRAM';
       outcome = rejected('UNSUPPORTED_VERSION', message);
     } else if (user === '') {
@@ -48,12 +49,13 @@ export function alterUserScramCredentials(
   };
 
   for (const deletion of deletions) {
-    change(deletion, ({ type }) => {
+    change(deletion, ({ type, name: mechanismName }) => {
       const { name } = deletion;
       if (image.scramByKey.has(scramKey(type, name))) {
         return metadataRecord('RemoveUserScramCredentialRecord', 0, { name, mechanism: type });
       }
-      const message = 'Attempt to delete a user credential that does not exist';
+      // Canonical's Kafka charms look for "delete a user credential that does not exist".
+      const message = `Cannot delete a user credential that does not exist (${mechanismName}).`;
       return rejected('RESOURCE_NOT_FOUND', message);
     });
   }

@@ -20,7 +20,7 @@ export function assignReplicasToDirectories(
   request: RequestOf<typeof AssignReplicasToDirs>,
 ): ControllerResult<ResponseDraft<typeof AssignReplicasToDirs>> {
   if (!supports.directories(context.metadataVersion)) {
-    reject('UNSUPPORTED_VERSION', 'Directory assignment is not supported yet.');
+    reject('UNSUPPORTED_VERSION', 'AssignReplicasToDirs needs metadata.version 3.7-IV2 or later.');
   }
   const broker = checkBrokerEpoch(context, request.brokerId, request.brokerEpoch);
   const records: MetadataRecord[] = [];

@@ -146,12 +146,12 @@ export function checkBrokerEpoch(
 ): Broker {
   const registered = context.image.broker(broker);
   if (registered === undefined) {
-    reject('STALE_BROKER_EPOCH', `No broker registration found for broker id ${broker}`);
+    reject('STALE_BROKER_EPOCH', `Broker ${broker} has to register first.`);
   }
   if (registered.epoch !== epoch) {
     reject(
       'STALE_BROKER_EPOCH',
-      `Expected broker epoch ${registered.epoch}, but got broker epoch ${epoch}`,
+      `Broker ${broker} is registered with epoch ${registered.epoch}, not ${epoch}.`,
     );
   }
   return registered;
@@ -283,7 +283,7 @@ function checkIdentity(
   if (request.clusterId !== clusterId) {
     reject(
       'INCONSISTENT_CLUSTER_ID',
-      `Expected cluster ID ${clusterId}, but got cluster ID ${request.clusterId}`,
+      `The broker belongs to cluster ${request.clusterId}, but this is cluster ${clusterId}.`,
     );
   }
   // Replace a broker at once if it is fenced or shutting down (KAFKA-19047), or if it never
@@ -293,13 +293,13 @@ function checkIdentity(
     if (isActive(existing) && context.sessions.isAlive(existing.id, existing.epoch, env.nowMs)) {
       reject(
         'DUPLICATE_BROKER_REGISTRATION',
-        'Another broker is registered with that broker id. If the broker was recently restarted ' +
-          "this resolves itself once the former broker's session has expired.",
+        `Another process still has a session as broker ${existing.id}. Use a different node.id, ` +
+          'or wait for broker.session.timeout.ms if that process has stopped.',
       );
     }
   }
   if (request.isMigratingZkBroker) {
-    reject('BROKER_ID_NOT_REGISTERED', 'Controller does not support registering ZK brokers.');
+    reject('BROKER_ID_NOT_REGISTERED', 'ottla cannot migrate a broker from ZooKeeper.');
   }
 }
 
@@ -342,7 +342,7 @@ function checkFeatures(context: ControllerContext, request: Registration, quorum
   );
   for (const [name, range] of supported) checkLevel(name, finalized.get(name) ?? 0, range);
   if (!supported.has(METADATA_VERSION)) {
-    reject('INVALID_REGISTRATION', `Request features do not contain '${METADATA_VERSION}'`);
+    reject('INVALID_REGISTRATION', `The broker must list its levels of ${METADATA_VERSION}.`);
   }
   for (const [name, level] of finalized) {
     if (!supported.has(name)) checkLevel(name, level, { min: 0, max: 0 });
@@ -353,8 +353,8 @@ function checkLevel(name: string, level: number, { min, max }: FeatureRange): vo
   if (level >= min && level <= max) return;
   reject(
     'UNSUPPORTED_VERSION',
-    `Unable to register because the broker does not support finalized version ${level} of ` +
-      `${name}. The broker wants a version between ${min} and ${max}, inclusive.`,
+    `The cluster uses level ${level} of ${name}, but the broker supports ${min} to ${max}. ` +
+      'Run a release that supports this level.',
   );
 }
 

@@ -16,7 +16,7 @@ export function registerController(
   if (!supports.controllerRegistration(context.metadataVersion)) {
     reject(
       'UNSUPPORTED_VERSION',
-      'The current MetadataVersion is too old to support controller registrations.',
+      'To register a controller, upgrade metadata.version to 3.7-IV0 or later.',
     );
   }
   for (const { name, securityProtocol } of request.listeners) {
@@ -45,7 +45,7 @@ export function unregisterController(
   if (!supports.controllerUnregistration(context.metadataVersion)) {
     reject(
       'UNSUPPORTED_VERSION',
-      'The current MetadataVersion is too old to support controller unregistration.',
+      'To unregister a controller, upgrade metadata.version to 4.4-IV2 or later.',
     );
   }
   if (!context.image.controllers.has(controllerId)) {

@@ -6,10 +6,10 @@ import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { CreatePartitions } from '../../protocol/apis/create-partitions';
 import type { ControllerContext, ControllerResult, RequestEnv } from '../context';
 import {
-  allReplicasFencedMessage,
   assignReplicas,
   manualAssignmentError,
   newPartition,
+  noActiveReplicaMessage,
 } from '../partitions/new-partitions';
 import { checkRecordCount, isRejected, overQuota, type Rejected, rejected } from '../rejections';
 import { splitDuplicates } from './duplicates';
@@ -48,6 +48,7 @@ function addPartitions(
   if (topic === undefined) return rejected('UNKNOWN_TOPIC_OR_PARTITION');
   const existing = topic.partitions.length;
   const additional = requested.count - existing;
+  // Kafka's PlaintextAdminIntegrationTest compares the next three messages.
   if (additional === 0) {
     return rejected('INVALID_PARTITIONS', `Topic already has ${existing} partition(s).`);
   }
@@ -77,7 +78,7 @@ function addPartitions(
     const index = existing + offset;
     const partition = newPartition(context, replicas);
     if (partition === undefined)
-      return rejected('INVALID_REPLICATION_FACTOR', allReplicasFencedMessage(factor));
+      return rejected('INVALID_REPLICATION_FACTOR', noActiveReplicaMessage(index, replicas));
     records.push(partitionRecord(topic.id, index, partition, context.metadataVersion));
   }
   return records;
@@ -101,15 +102,12 @@ function assignmentsOf(
       ? rejected('INVALID_REPLICATION_FACTOR', replicas)
       : replicas;
   }
-  const invalid = (message: string): Rejected => rejected('INVALID_REPLICA_ASSIGNMENT', message);
   for (const [offset, { brokerIds }] of assignments.entries()) {
     const error = manualAssignmentError(context, brokerIds, factor);
     if (error !== undefined) return error;
     if (brokerIds.some((broker) => context.isActive(broker))) continue;
-    return invalid(
-      'All brokers specified in the manual partition assignment for partition ' +
-        `${existing + offset} are fenced or in controlled shutdown.`,
-    );
+    const message = noActiveReplicaMessage(existing + offset, brokerIds);
+    return rejected('INVALID_REPLICA_ASSIGNMENT', message);
   }
   return assignments.map(({ brokerIds }) => brokerIds);
 }

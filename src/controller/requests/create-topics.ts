@@ -15,10 +15,10 @@ import { SETTING_SOURCES } from '../../settings/definition';
 import { findTopicSetting, topicSettingsOf } from '../../settings/topic-settings';
 import type { ControllerContext, ControllerResult, RequestEnv } from '../context';
 import {
-  allReplicasFencedMessage,
   assignReplicas,
   manualAssignmentError,
   newPartition,
+  noActiveReplicaMessage,
 } from '../partitions/new-partitions';
 import {
   checkRecordCount,
@@ -72,7 +72,7 @@ export function createTopics(
     results.push({ name, ...rejected('INVALID_REQUEST', 'Duplicate topic name.'), configs: [] });
   }
   if (unique.length > topics.length) {
-    const message = `Creation of internal topic ${METADATA_TOPIC} is prohibited.`;
+    const message = `${METADATA_TOPIC} is the name of the metadata log. Choose another name.`;
     const prohibited = rejected('INVALID_REQUEST', message);
     results.push({ name: METADATA_TOPIC, ...prohibited, configs: [] });
   }
@@ -159,6 +159,7 @@ function validateName(context: ControllerContext, name: string): Rejected | unde
 function rejectNullConfigs(topic: RequestedTopic): Rejected | undefined {
   const nulls = topic.configs.filter(({ value }) => value === null).map(({ name }) => name);
   if (nulls.length === 0) return undefined;
+  // Kafka's PlaintextAdminIntegrationTest compares this message.
   const message = `Null value not supported for topic configs: ${nulls.join(',')}`;
   return rejected('INVALID_CONFIG', message);
 }
@@ -173,28 +174,28 @@ function partitionsOf(
   if (replicationFactor < -1 || replicationFactor === 0) {
     return rejected(
       'INVALID_REPLICATION_FACTOR',
-      'Replication factor must be larger than 0, or -1 to use the default value.',
+      `The replication factor is ${replicationFactor}. Use 1 or more, or -1 for the default.`,
     );
   }
   if (numPartitions < -1 || numPartitions === 0) {
     return rejected(
       'INVALID_PARTITIONS',
-      'Number of partitions was set to an invalid non-positive value.',
+      `The partition count is ${numPartitions}. Use 1 or more, or -1 for the default.`,
     );
   }
   const { settings } = context;
   const count = numPartitions === -1 ? settings.numPartitions : numPartitions;
   const factor = replicationFactor === -1 ? settings.defaultReplicationFactor : replicationFactor;
   const replicas = assignReplicas(context, count, factor, env);
-  if (typeof replicas === 'string') {
-    const message = `Unable to replicate the partition ${factor} time(s): ${replicas}`;
-    return rejected('INVALID_REPLICATION_FACTOR', message);
-  }
+  if (typeof replicas === 'string') return rejected('INVALID_REPLICATION_FACTOR', replicas);
   const partitions: PartitionRegistration[] = [];
   for (const each of replicas) {
     const partition = newPartition(context, each);
     if (partition === undefined) {
-      return rejected('INVALID_REPLICATION_FACTOR', allReplicasFencedMessage(factor));
+      return rejected(
+        'INVALID_REPLICATION_FACTOR',
+        noActiveReplicaMessage(partitions.length, each),
+      );
     }
     partitions.push(partition);
   }
@@ -205,20 +206,17 @@ function manualPartitions(
   context: ControllerContext,
   topic: RequestedTopic,
 ): readonly PartitionRegistration[] | Rejected {
-  const given = (what: string, field: string): Rejected =>
-    rejected(
-      'INVALID_REQUEST',
-      `A manual partition assignment was specified, but ${what} was not set to ${field}.`,
-    );
-  if (topic.replicationFactor !== -1) return given('replication factor', '-1');
-  if (topic.numPartitions !== -1) return given('numPartitions', '-1');
+  const given = (what: string, value: number): Rejected =>
+    rejected('INVALID_REQUEST', `The ${what} is ${value}. Use -1 if you assign the replicas.`);
+  if (topic.replicationFactor !== -1) return given('replication factor', topic.replicationFactor);
+  if (topic.numPartitions !== -1) return given('partition count', topic.numPartitions);
   const byIndex = new Map<number, PartitionRegistration>();
   let factor: number | undefined;
   for (const { partitionIndex, brokerIds } of topic.assignments) {
     if (byIndex.has(partitionIndex)) {
       return rejected(
         'INVALID_REPLICA_ASSIGNMENT',
-        `Found multiple manual partition assignments for partition ${partitionIndex}`,
+        `The assignment repeats partition ${partitionIndex}. List each partition once.`,
       );
     }
     const error = manualAssignmentError(context, brokerIds, factor);
@@ -228,8 +226,7 @@ function manualPartitions(
     if (partition === undefined) {
       return rejected(
         'INVALID_REPLICA_ASSIGNMENT',
-        'All brokers specified in the manual partition assignment for partition ' +
-          `${partitionIndex} are fenced or in controlled shutdown.`,
+        noActiveReplicaMessage(partitionIndex, brokerIds),
       );
     }
     byIndex.set(partitionIndex, partition);
@@ -238,7 +235,7 @@ function manualPartitions(
   if (partitions.every((partition) => partition !== undefined)) return partitions;
   return rejected(
     'INVALID_REPLICA_ASSIGNMENT',
-    'partitions should be a consecutive 0-based integer sequence',
+    `The assignment skips partition ${partitions.indexOf(undefined)}. Count from 0, without gaps.`,
   );
 }
 
@@ -288,5 +285,6 @@ function checkPartitionCount(context: ControllerContext, topics: readonly Reques
     else total += Math.max(0, numPartitions);
   }
   if (total <= MAX_PARTITIONS_PER_REQUEST) return;
-  reject('POLICY_VIOLATION', 'Excessively large number of partitions per request.');
+  const limit = `One request can create at most ${MAX_PARTITIONS_PER_REQUEST} partitions`;
+  reject('POLICY_VIOLATION', `${limit}, but this one asks for ${total}.`);
 }

@@ -18,10 +18,8 @@ export function deleteTopics(
   { apiVersion, partitionQuota }: RequestEnv,
 ): ControllerResult<Response> {
   if (!context.settings.deleteTopicEnable) {
-    if (apiVersion < 3) {
-      reject('INVALID_REQUEST', 'This version does not support topic deletion.');
-    }
-    reject('TOPIC_DELETION_DISABLED', 'Topic deletion is disabled.');
+    const error = apiVersion < 3 ? 'INVALID_REQUEST' : 'TOPIC_DELETION_DISABLED';
+    reject(error, 'Topic deletion is disabled. Set delete.topic.enable=true on the controllers.');
   }
   const responses: Result[] = [];
   const fail = (name: string | null, topicId: Uuid, error: ErrorName, message: string): void => {
@@ -43,7 +41,7 @@ export function deleteTopics(
     } else if (duplicates.has(id) || topicsToDelete.has(id)) {
       duplicates.add(id);
       topicsToDelete.delete(id);
-      const message = 'The provided topic name maps to an ID that was already supplied.';
+      const message = 'The request has this topic by name and by id. List it once.';
       fail(name, id, 'INVALID_REQUEST', message);
     } else {
       topicsToDelete.set(id, name);
@@ -72,13 +70,13 @@ function requestedTopics(
   const ids: Uuid[] = [];
   for (const { name, topicId } of request.topics) {
     if (name === null && topicId === ZERO_UUID) {
-      fail(null, ZERO_UUID, 'INVALID_REQUEST', 'Neither topic name nor id were specified.');
+      fail(null, ZERO_UUID, 'INVALID_REQUEST', 'Each topic needs a name or an id.');
     } else if (name === null) {
       ids.push(topicId);
     } else if (topicId === ZERO_UUID) {
       names.push(name);
     } else {
-      const message = 'You may not specify both topic name and topic id.';
+      const message = 'This entry has a name and a topic id. Leave one of them out.';
       fail(name, topicId, 'INVALID_REQUEST', message);
     }
   }

@@ -106,14 +106,14 @@ function cancelled(
   if (reverted === undefined) {
     return rejected(
       'INVALID_REPLICA_ASSIGNMENT',
-      'Invalid replica assignment: addingReplicas contains all replicas.',
+      `Cancelling would leave ${topic.name}-${index} without replicas. Reassign it instead.`,
     );
   }
   if (reverted.isUnclean && !mayBeUnclean) {
     return rejected(
       'INVALID_REPLICA_ASSIGNMENT',
-      `Unable to revert partition assignment for ${topic.name}:${index} because it would ` +
-        'require an unclean leader election.',
+      `Cancelling could lose records: no original replica of ${topic.name}-${index} is in sync. ` +
+        'Wait for one, or set unclean.leader.election.enable=true for the topic.',
     );
   }
   return {
@@ -137,6 +137,7 @@ function moved(
   const current = new Set([...replicas, ...addingReplicas]);
   for (const broker of removingReplicas) current.delete(broker);
   if (!factorMayChange && current.size !== target.length) {
+    // Kafka's ReassignPartitionsCommandTest and PlaintextAdminIntegrationTest compare this message.
     return rejected(
       'INVALID_REPLICATION_FACTOR',
       `The replication factor is changed from ${current.size} to ${target.length}`,

@@ -95,6 +95,7 @@ function isForOlderKafka(
   return isLower && settings.isLenient('upgrade-to-older-level');
 }
 
+// Kafka's FeatureCommandTest compares this prefix.
 const rejectedAll = ({ errorCode, errorMessage }: Rejected): Response => ({
   errorCode,
   errorMessage:
@@ -116,7 +117,7 @@ function updateOne(
   if (name === METADATA_VERSION) return updateMetadataVersion(level, current, upgradeType);
   if (name === KRAFT_VERSION) {
     if (level < current) {
-      return invalidUpdate(name, level, "Can't downgrade the version of this feature.");
+      return invalidUpdate(name, level, `It is at level ${current}, and can never be lowered.`);
     }
     // The response waits for this record, and so for the records that raft writes before it.
     const noOp = metadataRecord('NoOpRecord', 0, {});
@@ -126,10 +127,7 @@ function updateOne(
   if (feature === undefined) return invalidUpdate(name, level, 'There is no such feature.');
   const needs = level === 0 ? 0 : (feature.requires[level - 1] ?? 0);
   if ((proposed.get(METADATA_VERSION) ?? 0) < needs) {
-    const message =
-      `${name} could not be set to ${level} because it depends on ${METADATA_VERSION} level ` +
-      `${needs}`;
-    return invalidUpdate(name, level, message);
+    return invalidUpdate(name, level, `Upgrade ${METADATA_VERSION} to level ${needs} first.`);
   }
   return [metadataRecord('FeatureLevelRecord', 0, { name, featureLevel: level })];
 }
@@ -162,11 +160,12 @@ function rejectionReason(
   env: ControllerEnv,
 ): string | undefined {
   if (upgradeType < UPGRADE || upgradeType > UNSAFE_DOWNGRADE) {
-    return 'The controller does not support the given upgrade type.';
+    return `The upgrade type is ${upgradeType}. Use 1 to upgrade, or 2 or 3 to downgrade.`;
   }
-  if (level < 0) return 'A feature version cannot be less than 0.';
+  if (level < 0) return 'Levels start at 0, which disables a feature.';
   const unsupported = reasonNotSupported(context, name, level, env);
   if (unsupported !== undefined) return unsupported;
+  // Kafka's FeatureCommandTest compares the next two messages.
   if (level < current && upgradeType === UPGRADE) {
     return (
       "Can't downgrade the version of this feature without setting the upgrade type to either " +
@@ -188,6 +187,7 @@ function reasonNotSupported(
   const lacks = (what: string, range: FeatureRange | undefined): string | undefined => {
     const { min, max } = range ?? { min: 0, max: 0 };
     if (level >= min && level <= max) return undefined;
+    // Kafka's BootstrapControllersIntegrationTest and FeatureCommandTest compare these messages.
     if (max === 0) return `${what} does not support this feature.`;
     return `${what} only supports versions ${min}-${max}`;
   };
@@ -207,7 +207,7 @@ function reasonNotSupported(
     (id) => id !== settings.nodeId && !image.controllers.has(id),
   );
   if (unknown === undefined) return undefined;
-  return `controller ${unknown} has not registered, and may not support this feature`;
+  return `The levels that controller ${unknown} supports are unknown until it registers. Start it.`;
 }
 
 function updateMetadataVersion(
@@ -216,6 +216,7 @@ function updateMetadataVersion(
   upgradeType: number,
 ): readonly MetadataRecord[] | Rejected {
   if (level < current && changesRecordsBetween(level, current)) {
+    // Kafka's FeatureCommandTest compares both messages.
     const why =
       upgradeType === UNSAFE_DOWNGRADE
         ? 'Unsafe metadata downgrade is not supported in this version.'
@@ -246,5 +247,6 @@ function upgradeKraftVersion(
   );
 }
 
+// Kafka's FeatureCommandTest compares this prefix.
 const invalidUpdate = (name: string, level: number, why: string): Rejected =>
   rejected('INVALID_UPDATE_VERSION', `Invalid update version ${level} for feature ${name}. ${why}`);

@@ -123,7 +123,7 @@ export const baseOffset = (buffer: Uint8Array, position: number): Offset =>
 export const sizeInBytes = (buffer: Uint8Array, position: number): number =>
   LOG_OVERHEAD + readInt32(buffer, position + BATCH_LENGTH);
 
-/** The epoch of the leader that appended the batch. The CRC does not cover it. */
+/** The leader sets this when it appends the batch, so the CRC does not cover it. */
 export const leaderEpoch = (buffer: Uint8Array, position: number): LeaderEpoch =>
   readInt32(buffer, position + LEADER_EPOCH);
 
@@ -238,7 +238,7 @@ export const decrementSequence = (sequence: number, decrement: number): number =
 export const hasValidCrc = (buffer: Uint8Array, position: number): boolean =>
   crc(buffer, position) === computeCrc(buffer, position);
 
-/** Computes the CRC-32C of everything from the attributes to the end of the batch. */
+/** Computes the CRC-32C of all bytes after the CRC field. */
 export const computeCrc = (buffer: Uint8Array, position: number): number =>
   crc32c(buffer, position + ATTRIBUTES, position + sizeInBytes(buffer, position));
 

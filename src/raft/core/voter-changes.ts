@@ -60,7 +60,7 @@ export function handleAddVoterRequest(
     return {
       kind: 'add-voter',
       error: 'REQUEST_TIMED_OUT',
-      message: `New voter ${describeReplica(request.voter)} is not ready to receive requests`,
+      message: `The leader cannot contact ${describeReplica(request.voter)} right now. Try again.`,
     };
   }
   const expiresAtMs = trySend(core, destination, nowMs, () => ({ kind: 'api-versions' }));
@@ -137,7 +137,7 @@ export function handleRemoveVoterRequest(
   }
   const rejection =
     request.voter.directoryId === undefined
-      ? invalid("Remove voter request didn't include a valid voter")
+      ? invalid(`To remove voter ${request.voter.id}, also give its directory id.`)
       : checkChange(core, state);
   if (rejection !== undefined) return { kind: 'remove-voter', ...rejection };
   const voters = withoutVoter(core.history.lastVoters, request.voter);
@@ -145,7 +145,7 @@ export function handleRemoveVoterRequest(
     return {
       kind: 'remove-voter',
       error: 'VOTER_NOT_FOUND',
-      message: `Cannot remove voter ${describeReplica(request.voter)} from the set of voters`,
+      message: `${describeReplica(request.voter)} is not a voter, or it is the only one.`,
     };
   }
   const lastOffset = appendVoters(core, state, voters);
@@ -220,12 +220,10 @@ export function upgradeKraftVersion(
 
 function checkAddVoter(core: Core, state: LeaderState, request: AddVoterRequest) {
   if (request.voter.directoryId === undefined || request.voter.id < 0) {
-    return invalid("Add voter request didn't include a valid voter");
+    return invalid('A new voter needs a node id of 0 or more and a directory id.');
   }
   if (destinationOf(request.voter.id, request.endpoints, core.listenerName) === undefined) {
-    return invalid(
-      `Add voter request didn't include the endpoint for the default listener ${core.listenerName}`,
-    );
+    return invalid(`The new voter needs an endpoint for the listener ${core.listenerName}.`);
   }
   const rejection = checkChange(core, state);
   if (rejection !== undefined) return rejection;
@@ -235,22 +233,20 @@ function checkAddVoter(core: Core, state: LeaderState, request: AddVoterRequest)
 /** Checks what both adding and removing a voter require. */
 function checkChange(core: Core, state: LeaderState): Rejection | undefined {
   if (state.change !== undefined) {
-    return timedOut('waiting for leader to handle previous voter change request');
+    return timedOut('Another change of the voters is in progress.');
   }
   if (state.highWatermark === undefined) {
-    return timedOut('waiting for leader to establish HWM and fence previous voter changes');
+    return timedOut('The leader is new and has not committed a record yet.');
   }
   const { lastKraftVersion } = core.history;
   if (lastKraftVersion < 1) {
     return {
       error: 'UNSUPPORTED_VERSION',
-      message:
-        "Cluster doesn't support changing voters because the kraft.version feature is " +
-        `${lastKraftVersion}`,
+      message: `The voters are fixed at kraft.version ${lastKraftVersion}. Upgrade it to 1 first.`,
     };
   }
   if (!votersAreCommitted(core, state)) {
-    return timedOut('waiting for voters to commit the latest voter change');
+    return timedOut('The current set of voters is not committed yet.');
   }
   return undefined;
 }
@@ -271,16 +267,14 @@ function checkNewVoter(
   const { min, max } = supported ?? { min: 0, max: 0 };
   if (level < min || level > max) {
     return invalid(
-      `Aborted add voter operation for ${describeReplica(change.voter)} since the kraft.version ` +
-        `range (min: ${min}, max: ${max}) doesn't support the finalized version ${level}`,
+      `The quorum uses kraft.version ${level}, but ${describeReplica(change.voter)} supports ` +
+        `${min} to ${max}.`,
     );
   }
   if (isCaughtUp(state, change.voter, nowMs)) return undefined;
   return {
     error: 'REQUEST_TIMED_OUT',
-    message:
-      `Aborted add voter operation for ${describeReplica(change.voter)} ` +
-      'since it is lagging behind',
+    message: `${describeReplica(change.voter)} has not caught up with the leader. Try again later.`,
   };
 }
 
@@ -351,10 +345,10 @@ function rejectCluster(core: Core, kind: 'add-voter' | 'remove-voter'): QuorumRe
 
 const timedOut = (reason: string): Rejection => ({
   error: 'REQUEST_TIMED_OUT',
-  message: `Request timed out ${reason}`,
+  message: `${reason} Try again.`,
 });
 const invalid = (message: string): Rejection => ({ error: 'INVALID_REQUEST', message });
-const duplicate = (voter: { id: number; directoryId: string | undefined }): Rejection => ({
+const duplicate = (voter: { id: number }): Rejection => ({
   error: 'DUPLICATE_VOTER',
-  message: `The voter id for ${describeReplica(voter)} is already part of the set of voters.`,
+  message: `Node ${voter.id} is already a voter. To replace its directory, remove the voter first.`,
 });

@@ -85,6 +85,6 @@ export const recordListTooLarge = (size: number, segmentBytes: number): AppendRe
   outcome: 'rejected',
   errorCode: Errors.RECORD_LIST_TOO_LARGE,
   message:
-    `Message batch size is ${size} bytes, ` +
-    `which exceeds the maximum configured segment size of ${segmentBytes}.`,
+    `${size} bytes of records do not fit into a segment of ${segmentBytes} bytes. ` +
+    'Send smaller batches, or raise segment.bytes of the topic.',
 });

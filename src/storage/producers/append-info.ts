@@ -372,8 +372,8 @@ const rejected = (errorCode: number, message: string): AppendRejection => ({
 const invalidProducerEpoch = (state: ProducerStateEntry, epoch: ProducerEpoch): AppendRejection =>
   rejected(
     Errors.INVALID_PRODUCER_EPOCH,
-    `Epoch of producer ${state.producerId} is ${epoch}, ` +
-      `which is smaller than the last seen epoch ${state.producerEpoch}`,
+    `Epoch ${epoch} of producer ${state.producerId} is too old for this write. ` +
+      `The partition has seen epoch ${state.producerEpoch}.`,
   );
 
 const outOfOrderSequence = (
@@ -384,21 +384,20 @@ const outOfOrderSequence = (
 ): AppendRejection =>
   rejected(
     Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
-    `Out of order sequence number for producer ${state.producerId}: ${baseSequence} ` +
-      `(incoming seq. number) of epoch ${epoch}, ${lastSequence} (current end sequence number) ` +
-      `of epoch ${state.producerEpoch}`,
+    `Producer ${state.producerId} sent sequence ${baseSequence} in epoch ${epoch}, ` +
+      `but this partition expects ${lastSequence + 1}.`,
   );
 
 const notTransactional = (state: ProducerStateEntry): AppendRejection =>
   rejected(
     Errors.INVALID_TXN_STATE,
-    `Expected transactional write from producer ${state.producerId}`,
+    `Producer ${state.producerId} must end its transaction before it writes outside of one.`,
   );
 
 const notVerified = (state: ProducerStateEntry): AppendRejection =>
   rejected(
     Errors.INVALID_TXN_STATE,
-    `Record of producer ${state.producerId} was not part of an ongoing transaction`,
+    `Producer ${state.producerId} has no open transaction that includes this partition.`,
   );
 
 const coordinatorFenced = (
@@ -408,6 +407,6 @@ const coordinatorFenced = (
 ): AppendRejection =>
   rejected(
     Errors.TRANSACTION_COORDINATOR_FENCED,
-    `Invalid coordinator epoch for producerId ${state.producerId} at offset ${offset}: ` +
-      `${coordinatorEpoch} (zombie), ${state.coordinatorEpoch} (current)`,
+    `The marker for producer ${state.producerId} at offset ${offset} has coordinator epoch ` +
+      `${coordinatorEpoch}, but epoch ${state.coordinatorEpoch} has replaced that coordinator.`,
   );

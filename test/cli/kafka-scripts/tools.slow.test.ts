@@ -47,7 +47,9 @@ test('kafka-topics retries if there are too few brokers, and then fails', async 
   const line = `kafka-topics --bootstrap-server ${bootstrapServers} --create --topic t`;
   expect(await run(`${line} --replication-factor 2`)).toMatchObject({
     exitCode: 1,
-    stdout: expect.stringMatching(/^Error while executing topic command : Unable to replicate/),
+    stdout: expect.stringMatching(
+      /^Error while executing topic command : The replication factor is/,
+    ),
     stderr: expect.stringMatching(/^Retrying: .*INVALID_REPLICATION_FACTOR/),
   });
 });

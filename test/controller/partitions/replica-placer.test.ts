@@ -50,9 +50,9 @@ describe('replica placement', () => {
   });
 
   test.each([
-    [[broker(1)], 0, 'Invalid replication factor 0: the replication factor must be positive.'],
-    [[broker(1, null, true)], 1, /All brokers are currently fenced/],
-    [[broker(1)], 2, /The target replication factor of 2 cannot be reached because only 1 broker/],
+    [[broker(1)], 0, 'The replication factor is 0. Use 1 or more.'],
+    [[broker(1, null, true)], 1, /No broker takes new replicas/],
+    [[broker(1)], 2, /factor is 2, but only 1 broker\(s\) are registered/],
   ])('is impossible with %j and %d replicas', (brokers, factor, message) => {
     const placement = placeReplicas(brokers, 1, factor, FIRST);
     expect(placement).toMatchObject({

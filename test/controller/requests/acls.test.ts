@@ -49,14 +49,14 @@ describe('CreateAcls', () => {
   });
 
   test.each([
-    [{ resourceType: RESOURCES.cluster }, 'The only valid name for the CLUSTER resource'],
+    [{ resourceType: RESOURCES.cluster }, 'needs the resource name kafka-cluster'],
     [{ resourceName: '' }, 'Invalid empty resource name'],
     [{ resourceType: ANY }, 'Invalid resourceType'],
     [{ resourcePatternType: PATTERN_TYPES.match }, 'Invalid patternType'],
     [{ operation: ANY }, 'Invalid operation'],
     [{ permissionType: ANY }, 'Invalid permissionType'],
-    [{ principal: 'alice' }, 'Could not parse principal'],
-    [{ host: '' }, 'Host pattern cannot be null or empty'],
+    [{ principal: 'alice' }, "The principal 'alice' has no type"],
+    [{ host: '' }, 'The host is empty'],
     [{ host: '10.0.0.0/33' }, 'Invalid CIDR notation'],
   ])('rejects %j and creates the other ACLs', (changes, message) => {
     const harness = new ControllerHarness();

@@ -49,20 +49,20 @@ test('validateOnly writes nothing', () => {
 });
 
 test.each<[Parts, Readonly<Record<string, number>>, string]>([
-  [{}, { producer_byte_rate: 1 }, 'Invalid empty client quota entity'],
-  [{ team: 'a' }, { producer_byte_rate: 1 }, 'Unhandled client quota entity type: team'],
+  [{}, { producer_byte_rate: 1 }, 'The entity is empty'],
+  [{ team: 'a' }, { producer_byte_rate: 1 }, "The entity type 'team' does not exist"],
   [{ user: '' }, { producer_byte_rate: 1 }, 'Empty user not supported'],
   [{ ip: '10.0.0.1', user: 'a' }, { connection_creation_rate: 1 }, 'Invalid quota entity combin'],
   [{ ip: '10.0.0.256' }, { connection_creation_rate: 1 }, '10.0.0.256 is not a valid IP'],
   [{ ip: '::1' }, { producer_byte_rate: 1 }, 'Invalid configuration key producer_byte_rate'],
   [{ user: 'a' }, { connection_creation_rate: 1 }, 'Invalid configuration key connection_creation'],
   [{ user: 'a' }, { producer_byte_rate: 0 }, 'Quota producer_byte_rate must be greater than 0'],
-  [{ user: 'a' }, { producer_byte_rate: 1.5 }, 'producer_byte_rate cannot be a fractional value'],
-  [{ user: 'a' }, { consumer_byte_rate: 1.5 }, 'cannot be a fractional value'],
-  [{ ip: null }, { connection_creation_rate: 1.5 }, 'cannot be a fractional value'],
+  [{ user: 'a' }, { producer_byte_rate: 1.5 }, 'producer_byte_rate must be an integer, not 1.5'],
+  [{ user: 'a' }, { consumer_byte_rate: 1.5 }, 'must be an integer, not 1.5'],
+  [{ ip: null }, { connection_creation_rate: 1.5 }, 'must be an integer, not 1.5'],
   [{ user: 'a' }, { producer_byte_rate: 1, request_percentage: -1 }, 'must be greater than 0'],
-  [{ ip: null }, { connection_creation_rate: 2 ** 31 }, 'is too large for an INT'],
-  [{ user: 'a' }, { producer_byte_rate: 1e19 }, 'is too large for a LONG'],
+  [{ ip: null }, { connection_creation_rate: 2 ** 31 }, 'its maximum is 2147483647'],
+  [{ user: 'a' }, { producer_byte_rate: 1e19 }, 'its maximum is 922337203685477'],
 ])('%j with %j is rejected', (entity, quotas, message) => {
   const harness = new ControllerHarness();
   const { entries } = harness.request(AlterClientQuotas, {

@@ -106,12 +106,12 @@ describe('IncrementalAlterConfigs', () => {
     [
       'a value that is too long',
       resource(TOPIC, 't', ['leader.replication.throttled.replicas', SET, '1:1,'.repeat(9000)]),
-      'INVALID_CONFIG The configuration value cannot be added because it exceeds the maximum value size of 32767 bytes.',
+      'INVALID_CONFIG The value of leader.replication.throttled.replicas is too long. Use at most 32767 characters.',
     ],
     [
       'all topics',
       resource(TOPIC, '', ['retention.ms', SET, '1']),
-      'INVALID_REQUEST Default topic resources are not allowed.',
+      'INVALID_REQUEST The resource name is empty. Name a topic.',
     ],
     [
       'a missing broker',
@@ -121,12 +121,12 @@ describe('IncrementalAlterConfigs', () => {
     [
       'a broker id that is not a number',
       resource(BROKER, 'x', ['a', SET, '1']),
-      'INVALID_REQUEST Unable to parse broker name as a base 10 number.',
+      "INVALID_REQUEST 'x' is not a node id. Use 0 or more, or an empty name for all brokers.",
     ],
     [
       'a negative broker id',
       resource(BROKER, '-1', ['a', SET, '1']),
-      'INVALID_REQUEST Invalid negative broker ID.',
+      "INVALID_REQUEST '-1' is not a node id. Use 0 or more, or an empty name for all brokers.",
     ],
     [
       'an unknown resource type',
@@ -136,7 +136,7 @@ describe('IncrementalAlterConfigs', () => {
     [
       'a group without a name',
       resource(GROUP, '', ['consumer.session.timeout.ms', SET, '50000']),
-      'INVALID_REQUEST Default group resources are not allowed.',
+      'INVALID_REQUEST The resource name is empty. Name a group.',
     ],
     [
       'a session timeout outside the broker’s limits',

@@ -287,7 +287,9 @@ describe('heartbeats', () => {
     const before = harness.records.length;
     harness.heartbeat(1, { cordonedLogDirs: [uuid(2001)] });
     expect(harness.records.length).toBe(before);
-    expect(() => harness.createTopic('t', [1])).toThrow(/all its log directories are cordoned/);
+    expect(() => harness.createTopic('t', [1])).toThrow(
+      /cordoned.log.dirs has all its directories/,
+    );
   });
 
   test.each([-1, 1])(

@@ -78,7 +78,7 @@ test.each([
 describe('the limit of records per request', () => {
   test('is 10,000', () => {
     expect(() => checkRecordCount(10_000)).not.toThrow();
-    expect(() => checkRecordCount(10_001)).toThrow(/excessively large/);
+    expect(() => checkRecordCount(10_001)).toThrow(/at most 10000 metadata records/);
   });
 
   const NAMES = Array.from({ length: 10_001 }, (_, index) => `name${index}`);

@@ -124,23 +124,23 @@ describe('CreateTopics', () => {
   });
 
   test.each<[string, Asked, string, RegExp]>([
-    ['an empty name', newTopic(''), 'INVALID_TOPIC_EXCEPTION', /the empty string is not allowed/],
-    ['a dot', newTopic('.'), 'INVALID_TOPIC_EXCEPTION', /is not allowed/],
-    ['a path', newTopic('a/b'), 'INVALID_TOPIC_EXCEPTION', /ASCII alphanumerics/],
+    ['an empty name', newTopic(''), 'INVALID_TOPIC_EXCEPTION', /it is empty/],
+    ['a dot', newTopic('.'), 'INVALID_TOPIC_EXCEPTION', /is reserved/],
+    ['a path', newTopic('a/b'), 'INVALID_TOPIC_EXCEPTION', /may only contain a-z/],
     [
       '-2 replicas',
       newTopic('t', { replicationFactor: -2 }),
       'INVALID_REPLICATION_FACTOR',
-      /larger than 0/,
+      /Use 1 or more/,
     ],
-    ['two dots', newTopic('..'), 'INVALID_TOPIC_EXCEPTION', /'..' is not allowed/],
+    ['two dots', newTopic('..'), 'INVALID_TOPIC_EXCEPTION', /'..' is reserved/],
     [
       'a name that is too long',
       newTopic('x'.repeat(250)),
       'INVALID_TOPIC_EXCEPTION',
-      /longer than the max/,
+      /250 characters, but at most 249/,
     ],
-    ['a blank', newTopic('a b'), 'INVALID_TOPIC_EXCEPTION', /ASCII alphanumerics/],
+    ['a blank', newTopic('a b'), 'INVALID_TOPIC_EXCEPTION', /may only contain a-z/],
     [
       'an existing name',
       newTopic('is.there'),
@@ -153,24 +153,29 @@ describe('CreateTopics', () => {
       'INVALID_TOPIC_EXCEPTION',
       /collides with existing topic: is.there/,
     ],
-    ['no partitions', newTopic('t', { numPartitions: 0 }), 'INVALID_PARTITIONS', /non-positive/],
+    [
+      'no partitions',
+      newTopic('t', { numPartitions: 0 }),
+      'INVALID_PARTITIONS',
+      /partition count is -?\d\. Use 1 or more/,
+    ],
     [
       'negative partitions',
       newTopic('t', { numPartitions: -2 }),
       'INVALID_PARTITIONS',
-      /non-positive/,
+      /partition count is -?\d\. Use 1 or more/,
     ],
     [
       'no replicas',
       newTopic('t', { replicationFactor: 0 }),
       'INVALID_REPLICATION_FACTOR',
-      /larger than 0/,
+      /Use 1 or more/,
     ],
     [
       'more replicas than brokers',
       newTopic('t', { replicationFactor: 4 }),
       'INVALID_REPLICATION_FACTOR',
-      /Unable to replicate the partition 4 time\(s\): The target replication factor of 4 cannot be reached because only 3 broker/,
+      /^The replication factor is 4, but only 3 broker/,
     ],
     [
       'an unknown config',
@@ -190,12 +195,17 @@ describe('CreateTopics', () => {
       'INVALID_CONFIG',
       /Null value not supported for topic configs: retention.ms/,
     ],
-    ['the metadata log', newTopic('__cluster_metadata'), 'INVALID_REQUEST', /prohibited/],
+    [
+      'the metadata log',
+      newTopic('__cluster_metadata'),
+      'INVALID_REQUEST',
+      /name of the metadata log/,
+    ],
     [
       'both an assignment and a replication factor',
       newTopic('t', { assignments: [{ partitionIndex: 0, brokerIds: [1] }] }),
       'INVALID_REQUEST',
-      /replication factor was not set to -1/,
+      /replication factor is \d+\. Use -1/,
     ],
     [
       'both an assignment and a number of partitions',
@@ -204,7 +214,7 @@ describe('CreateTopics', () => {
         assignments: [{ partitionIndex: 0, brokerIds: [1] }],
       }),
       'INVALID_REQUEST',
-      /numPartitions was not set to -1/,
+      /partition count is \d+\. Use -1/,
     ],
   ])('rejects %s', (_, topic, code, message) => {
     const harness = new ControllerHarness().withBrokers(1, 2, 3);
@@ -217,7 +227,7 @@ describe('CreateTopics', () => {
   });
 
   test.each<[string, readonly (readonly [number, readonly number[]])[], RegExp]>([
-    ['no brokers', [[0, []]], /empty replica list/],
+    ['no brokers', [[0, []]], /has no replicas/],
     ['an unknown broker', [[0, [1, 9]]], /includes broker 9, but no such broker is registered/],
     ['a duplicate broker', [[0, [1, 1]]], /includes the broker 1 more than once/],
     ['a non-adjacent duplicate broker', [[0, [1, 2, 1]]], /includes the broker 1 more than once/],
@@ -227,7 +237,7 @@ describe('CreateTopics', () => {
         [0, [1]],
         [0, [2]],
       ],
-      /multiple manual partition assignments for partition 0/,
+      /repeats partition 0/,
     ],
     [
       'a gap',
@@ -235,7 +245,7 @@ describe('CreateTopics', () => {
         [0, [1]],
         [2, [2]],
       ],
-      /consecutive 0-based integer sequence/,
+      /skips partition \d/,
     ],
     [
       'different replication factors',
@@ -245,7 +255,7 @@ describe('CreateTopics', () => {
       ],
       /with 1 replica\(s\), but this is not consistent/,
     ],
-    ['only fenced brokers', [[0, [4]]], /partition 0 are fenced or in controlled shutdown/],
+    ['only fenced brokers', [[0, [4]]], /Partition 0 would have no leader.*\(4\)/],
   ])('rejects an assignment with %s', (_, assignments, message) => {
     const harness = new ControllerHarness().withBrokers(1, 2, 3);
     harness.register(4);
@@ -276,7 +286,7 @@ describe('CreateTopics', () => {
     harness.register(1);
     const [result] = create(harness, newTopic('t'));
     expect(errorName(result?.errorCode ?? 0)).toBe('INVALID_REPLICATION_FACTOR');
-    expect(result?.errorMessage).toMatch(/All brokers are currently fenced/);
+    expect(result?.errorMessage).toMatch(/No broker takes new replicas/);
   });
 
   test('rejects a duplicate name once and creates the other topics', () => {
@@ -443,7 +453,7 @@ describe('CreatePartitions', () => {
       expect(names(placed)).toEqual(['INVALID_REPLICATION_FACTOR', 'INVALID_REPLICATION_FACTOR']);
       const assigned = grow(harness, { name: 't', count: 2, assignments: [{ brokerIds: [1] }] });
       expect(names(assigned)).toEqual(['INVALID_REPLICA_ASSIGNMENT']);
-      expect(assigned[0]?.errorMessage).toContain('partition 1 are fenced');
+      expect(assigned[0]?.errorMessage).toContain('Partition 1 would have no leader');
     }
   });
 });

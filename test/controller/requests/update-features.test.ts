@@ -90,11 +90,11 @@ describe('UpdateFeatures', () => {
     ['share.version', 3, 1, /Local controller 1 only supports versions 0-2/],
     ['nonsense', 1, 1, /does not support this feature/],
     ['nonsense', 0, 2, /There is no such feature/],
-    ['metadata.version', -1, 1, /cannot be less than 0/],
-    ['metadata.version', 33, 0, /does not support the given upgrade type/],
-    ['metadata.version', 33, 4, /does not support the given upgrade type/],
+    ['metadata.version', -1, 1, /Levels start at 0/],
+    ['metadata.version', 33, 0, /The upgrade type is 0/],
+    ['metadata.version', 33, 4, /The upgrade type is 4/],
     ['metadata.version', 6, 1, /only supports versions 7-33/],
-    ['kraft.version', 0, 2, /Can't downgrade the version of this feature/],
+    ['kraft.version', 0, 2, /at level 1, and can never be lowered/],
   ])('rejects %s level %d with upgrade type %d', (feature, maxLevel, type, message) => {
     const harness = new ControllerHarness().withBrokers(1);
     const before = harness.records.length;
@@ -190,9 +190,7 @@ describe('UpdateFeatures', () => {
 
   test('eligible leader replicas require a metadata.version that supports them', () => {
     const harness = storyWithElr(22);
-    expect(update(harness, ELR, 1)).toMatch(
-      /could not be set to 1 because it depends on metadata.version level 23/,
-    );
+    expect(update(harness, ELR, 1)).toMatch(/Upgrade metadata.version to level 23 first/);
     expect(minInsyncReplicas(harness, '')).toBeUndefined();
   });
 
@@ -263,7 +261,7 @@ describe('UpdateFeatures', () => {
     // The active controller knows its own levels, so its old registration does not count.
     register(1, 15);
     register(2, 33);
-    expect(update(harness, 'metadata.version', 20)).toMatch(/controller 3 has not registered/);
+    expect(update(harness, 'metadata.version', 20)).toMatch(/controller 3 supports are unknown/);
     register(3, 20);
     expect(update(harness, 'metadata.version', 21)).toMatch(/Controller 3 only supports/);
     expect(update(harness, 'metadata.version', 20)).toBe('NONE ');

@@ -571,12 +571,12 @@ test('a transaction at offset 0 does not expire, and is restored from a snapshot
 });
 
 test.each([
-  [0, 4],
-  [1, -1],
-])('a gap in epoch %i is reported with the last sequence %i', (epoch, sequence) => {
+  [0, 5],
+  [1, 0],
+])('a gap in epoch %i is reported with the expected sequence %i', (epoch, sequence) => {
   const fixture = new Fixture();
   fixture.append(batchBy(7, 0, 4));
   expect(fixture.append(batchBy(7, epoch, 9))).toMatchObject({
-    message: expect.stringContaining(` ${sequence} (current end sequence number)`),
+    message: expect.stringContaining(`expects ${sequence}.`),
   });
 });
