@@ -39,3 +39,36 @@ test.each([
   expect(() => parse(text)).toThrow(reason);
   expect(() => parse(text)).not.toThrow('s3cret');
 });
+
+describe('as in Kafka 4.4', () => {
+  const parseWith = (fields: string) => parse(`SCRAM-SHA-256=[name=alice,${fields}]`);
+
+  test.each(['4096.5', '4096.0', '1e4', '0x1000', ' 4096', ''])(
+    'iterations=%s is rejected',
+    (text) => {
+      expect(() => parseWith(`password=p,iterations=${text}`)).toThrow(
+        'a whole number of iterations',
+      );
+    },
+  );
+
+  test.each(['+5000', '05000'])('iterations=%s is accepted', (text) => {
+    expect(parseWith(`password=p,iterations=${text}`).iterations).toBe(5000);
+  });
+
+  test.each(['s3cret!!', 's3cret-_', 's3cr et', 's3cret=', 's3cretabc', 's3cret==YQ=='])(
+    '%s is not base64',
+    (text) => {
+      expect(() => parseWith(`password=p,salt=${text}`)).toThrow('a salt that is not base64');
+      const parseSalted = () => parseWith(`salt=YQ==,saltedpassword=${text}`);
+      expect(parseSalted).toThrow('a saltedpassword that is not base64');
+      expect(parseSalted).not.toThrow('s3cr');
+    },
+  );
+
+  test.each(['YQ==', 'YWI=', '+/+/'])('the salt %s needs no padding', (text) => {
+    for (const salt of [text, text.replaceAll('=', '')]) {
+      expect(parseWith(`password=p,salt=${salt}`).salt).toEqual(Buffer.from(text, 'base64'));
+    }
+  });
+});
