@@ -6,6 +6,9 @@ const formatOptions = (value: string) =>
 test.each([
   { KAFKA_OPTS: `${formatOptions('old')} ${formatOptions('new')}` },
   { JAVA_TOOL_OPTIONS: formatOptions('old'), KAFKA_OPTS: formatOptions('new') },
+  { JAVA_TOOL_OPTIONS: formatOptions('old'), KAFKA_HEAP_OPTS: formatOptions('new') },
+  { KAFKA_JVM_PERFORMANCE_OPTS: formatOptions('old'), KAFKA_JMX_OPTS: formatOptions('new') },
+  { KAFKA_JMX_OPTS: formatOptions('old'), KAFKA_OPTS: formatOptions('new') },
   { KAFKA_OPTS: formatOptions('old'), EXTRA_ARGS: formatOptions('new') },
 ])('the last -D sets both the path and a placeholder: %j', (variables) => {
   const text = `KafkaClient { Module required username="\${user}"; };`;

@@ -5,6 +5,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
 import { INIT_SCRIPTS_DIR } from '../container/scripts';
+import { findJaasPath } from '../shared/jaas-file';
 import type { Service } from './file';
 import { findHostPath, isBelowMount } from './mounts';
 import { type Call, evaluate, findCalls } from './shell';
@@ -19,7 +20,6 @@ const SETTINGS_NAMES = `server.properties kafka.properties broker.properties con
   kafka_jaas.conf bash-config redpanda.yaml .bootstrap.yaml`.split(/\s+/);
 /** Matches the directories in which the images keep those files. */
 const SETTINGS_DIR = /(^|\/)(config|kraft|etc\/(kafka|redpanda|confluent\/docker))$/;
-const JAAS_OPTION = /-Djava\.security\.auth\.login\.config=(\S+)/;
 
 const COPY_PROGRAMS = new Set(['cp', 'mv', 'ln', 'install']);
 const EDIT_PROGRAMS = new Set(['sed', 'perl']);
@@ -83,13 +83,11 @@ function listInitScripts({ mounts }: Service): string[] {
   return paths.filter((path) => posix.dirname(path) === INIT_SCRIPTS_DIR && path.endsWith('.sh'));
 }
 
-/** Lists the properties file of `kafka-server-start`, and the JAAS file of `KAFKA_OPTS`. */
+/** Lists the properties file of `kafka-server-start`, and the JAAS file in Java's options. */
 function listNamedSettingsFiles(service: Service): string[] {
   const calls = findCalls(service, service.command);
   const propertiesFiles = calls.map((call) => listServerArgs(call)[0]);
-  const jaasFiles = [service.variables, ...calls.map(({ exported }) => exported)].map(
-    ({ KAFKA_OPTS = '' }) => JAAS_OPTION.exec(KAFKA_OPTS)?.[1],
-  );
+  const jaasFiles = [service.variables, ...calls.map(({ exported }) => exported)].map(findJaasPath);
   return [...propertiesFiles, ...jaasFiles].filter((path) => path !== undefined);
 }
 

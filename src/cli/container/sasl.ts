@@ -9,7 +9,7 @@ import { SCRAM_MECHANISMS } from '../../security/sasl/scram-credentials';
 import type { ConfigProviders } from '../../settings/config-providers';
 import { listenerPrefix } from '../../settings/listener-settings';
 import type { Properties } from '../../settings/settings';
-import { findJaasPath, parseJaasSections } from '../shared/jaas-file';
+import { findJaasPath, findJaasVariable, parseJaasSections } from '../shared/jaas-file';
 import { ExitError, USAGE } from '../shared/output';
 import {
   applyDefaults,
@@ -125,7 +125,8 @@ function readJaasFile(container: Container, saslListeners: readonly string[]): P
   const isRequired = saslListeners.length > 0 && configuredPath !== BITNAMI_JAAS_FILE;
   if (existingPath === undefined && !isRequired) return new Map();
 
-  const text = readVariableFile('KAFKA_OPTS', existingPath ?? configuredPath);
+  const variable = findJaasVariable(container.variables) ?? 'KAFKA_OPTS';
+  const text = readVariableFile(variable, existingPath ?? configuredPath);
   const settings = new Map<string, string>();
   for (const { listener, login } of parseJaasSections(text, 'KafkaServer', container.variables)) {
     const prefix = listener === undefined ? '' : listenerPrefix(listener);

@@ -16,6 +16,9 @@ interface JaasSection {
   readonly login: string;
 }
 
+/** Java gets the options of these variables in this order. The last `-D` for a name wins. */
+const JAVA_VARIABLES = `JAVA_TOOL_OPTIONS KAFKA_HEAP_OPTS KAFKA_JVM_PERFORMANCE_OPTS KAFKA_JMX_OPTS
+  KAFKA_LOG4J_OPTS KAFKA_OPTS EXTRA_ARGS`.split(/\s+/);
 /** Captures the path, which can follow `==`, a quote or `file:`. */
 const JAAS_OPTION = /-Djava\.security\.auth\.login\.config=+["']?(?:file:)?([^\s"']+)/g;
 /** Matches a string in double quotes, in which a backslash escapes the next character. */
@@ -36,6 +39,11 @@ const PLACEHOLDER = /\$\{([^{}:]+)\}/g;
 export function findJaasPath(variables: Variables): string | undefined {
   const matches = [...joinJavaOptions(variables).matchAll(JAAS_OPTION)];
   return matches.at(-1)?.[1];
+}
+
+/** Returns the name of the variable from which `findJaasPath` takes the path. */
+export function findJaasVariable(variables: Variables): string | undefined {
+  return JAVA_VARIABLES.filter((name) => variables[name]?.match(JAAS_OPTION)).at(-1);
 }
 
 /**
@@ -92,7 +100,6 @@ function expandSystemProperties(login: string, variables: Variables): string {
   });
 }
 
-/** Joins the options in the order in which Java gets them. The last `-D` for a name wins. */
-function joinJavaOptions({ KAFKA_OPTS, EXTRA_ARGS, JAVA_TOOL_OPTIONS }: Variables): string {
-  return [JAVA_TOOL_OPTIONS, KAFKA_OPTS, EXTRA_ARGS].join(' ');
+function joinJavaOptions(variables: Variables): string {
+  return JAVA_VARIABLES.map((name) => variables[name]).join(' ');
 }

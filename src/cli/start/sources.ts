@@ -46,7 +46,7 @@ function withJaasAdvice(setup: NodeSetup, variables: NodeJS.ProcessEnv): NodeSet
     const path = findJaasPath(variables);
     const lacksLogin = error instanceof OperatorError && MISSING_LOGIN.test(error.message);
     if (path === undefined || !lacksLogin) return setup.explainError?.(error) ?? error;
-    const advice = `ottla reads KAFKA_OPTS and the JAAS file ${path} only if you add --env.`;
+    const advice = `ottla reads the JAAS file ${path} only if you add --env.`;
     return new OperatorError(`${error.message}\n${advice}`, { cause: error });
   };
   return { ...setup, explainError };

@@ -193,13 +193,14 @@ const JAAS_OPTION = '-Djava.security.auth.login.config=/tmp/users.conf';
 
 test.each([
   [RUN, { KAFKA_OPTS: JAAS_OPTION }],
+  [RUN, { KAFKA_JMX_OPTS: JAAS_OPTION }],
   [`export KAFKA_OPTS=${JAAS_OPTION}; ${RUN}`, {}],
 ])('an error about a JAAS file that a script writes has the advice: %j', async (start, more) => {
   const environment = { KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9094', ...more };
   const file = withKafka(
     running(`echo 'KafkaServer {};' > /tmp/users.conf; ${start}`, environment),
   );
-  await expect(place.singleNode(file)).rejects.toThrow(new RegExp(`KAFKA_OPTS.*${ADVICE}`));
+  await expect(place.singleNode(file)).rejects.toThrow(new RegExp(`KAFKA_(JMX_)?OPTS.*${ADVICE}`));
 });
 
 describe('a script that creates users', () => {
