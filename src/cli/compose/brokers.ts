@@ -46,6 +46,7 @@ export interface ComposeNode {
 const BROKER_IMAGE =
   /(^|\/)(ottla|kafka|kafka-native|cp-(enterprise-)?kafka|cp-server|confluent-local)([:@]|$)/;
 const BITNAMI_IMAGE = /(^|\/)bitnami\w*\//;
+const WURSTMEISTER_IMAGE = /(^|\/)wurstmeister\/kafka([:@]|$)/;
 const REDPANDA_IMAGE = /(^|\/)redpanda([:@]|$)/;
 const REGISTRY_IMAGE = /(^|\/)(ottla|cp-schema-registry)([:@]|$)/;
 const IMAGE_TAG = /:[^/]*$/;
@@ -64,6 +65,9 @@ export const START_PROGRAM =
 const CLIENT_PROGRAM = /^(kafka-(?!storage)|rpk$|sleep$|tail$)/;
 /** These are paths in the container. On this machine, they could hold the data of a real Kafka. */
 const DIR_SETTINGS = ['log.dirs', 'log.dir', 'metadata.log.dir'];
+const REBALANCE_DELAY = 'group.initial.rebalance.delay.ms';
+/** In most images, `/var/run` is a link to `/run`. */
+const DOCKER_SOCKETS = ['/var/run/docker.sock', '/run/docker.sock'];
 
 /** Returns the services that run a broker or controller, in the order of the file. */
 export function findBrokers(services: readonly Service[]): Service[] {
@@ -197,7 +201,11 @@ function readKafkaService(
   const translation = translate(container, log);
   checkIdentity(toSettings(translation.plan));
 
-  const plan = withoutSettings(translation.plan, DIR_SETTINGS);
+  let plan = withoutSettings(translation.plan, DIR_SETTINGS);
+  // This image starts from Kafka's sample `server.properties`, which turns the delay off.
+  if (WURSTMEISTER_IMAGE.test(service.image) && !plan.settings.has(REBALANCE_DELAY)) {
+    plan = { ...plan, settings: new Map(plan.settings).set(REBALANCE_DELAY, '0') };
+  }
   const peers = listPeers(service, plan, translation.zookeeper);
   const registryPorts = splitList(plan.settings.get(REGISTRY_PORT)).map(Number);
   const notes = [...referenceNotes, ...commandNotes];
@@ -218,6 +226,8 @@ function readContainer(service: Service, variableOverrides: Variables) {
     ...Object.fromEntries(exported.knownValues),
     ...variableOverrides,
   });
+  // `placeNodes` replaces the port 0 with the published one.
+  if (asksDockerForPort(service, variables)) variables.KAFKA_ADVERTISED_PORT = '0';
 
   const locate = (path: string) =>
     findHostPath(service.mounts, posix.resolve(service.workingDir, path));
@@ -231,6 +241,14 @@ function readContainer(service: Service, variableOverrides: Variables) {
     missingFile: file === undefined ? propertiesPath : undefined,
     commandNotes: [...exported.notes, ...overrides.notes],
   };
+}
+
+/** With Docker's socket, wurstmeister/kafka advertises its published port by default. */
+function asksDockerForPort({ image, mounts }: Service, variables: Variables): boolean {
+  const { KAFKA_ADVERTISED_PORT, KAFKA_LISTENERS, KAFKA_ADVERTISED_LISTENERS } = variables;
+  if (KAFKA_ADVERTISED_PORT || KAFKA_LISTENERS || KAFKA_ADVERTISED_LISTENERS) return false;
+  const hasSocket = DOCKER_SOCKETS.some((path) => findHostPath(mounts, path) !== undefined);
+  return WURSTMEISTER_IMAGE.test(image) && hasSocket;
 }
 
 function findKafkaExports(startCall: Call | undefined): Map<string, string> {
