@@ -45,12 +45,19 @@ export async function startNode(options: StartNodeOptions): Promise<KafkaNode> {
   });
 }
 
-function warnOfIgnoredSettings({ unknownNames, ignoredNames }: Settings, log: Logger): void {
+function warnOfIgnoredSettings(settings: Settings, log: Logger): void {
+  const { unknownNames, ignoredNames, properties } = settings;
   if (ignoredNames.length > 0) {
     log.warn('settings have no effect in ottla', { settings: ignoredNames });
   }
   for (const name of unknownNames) {
-    log.warn('unknown setting', { setting: name, closest: closestSetting(name) });
+    // A password or a line of a PEM key that stands alone in a properties file becomes a name.
+    if (/^=?$/.test(properties.get(name) ?? '')) {
+      const fix = 'Remove that line, or end the line before it with a backslash.';
+      log.warnOncePerMinute('unknown setting without a value', { fix });
+    } else {
+      log.warn('unknown setting', { setting: name, closest: closestSetting(name) });
+    }
   }
 }
 

@@ -53,8 +53,9 @@ function readEnvironmentList(items: readonly unknown[]): Record<string, string |
   const variables = new Map<string, string | null>();
   for (const item of items) {
     if (isMap(item)) {
-      const [name] = Object.keys(item);
-      throw new Error(`${name} in environment must be \`- ${name}=value\`, or have no dash.`);
+      // YAML also reads `- NAME=a: b` as a map, whose key then has a part of the value.
+      const name = Object.keys(item)[0]?.replace(/[^\w.-].*/s, '');
+      throw new Error(`${name} in environment must be \`- '${name}=value'\`, or have no dash.`);
     }
     const [name = '', ...valueParts] = readString('each item of environment', item).split('=');
     variables.set(name, valueParts.length === 0 ? null : valueParts.join('='));

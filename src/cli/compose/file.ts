@@ -7,6 +7,7 @@ import { dirname, join, posix, resolve } from 'node:path';
 import { splitList } from '../../base/split-list';
 import { errorMessage } from '../../base/system-error';
 import { toList } from '../shared/values';
+import { parseYamlDocument } from '../shared/yaml';
 import {
   type Fields,
   isMap,
@@ -103,18 +104,16 @@ function readServicesAtDepth(path: string, shellVariables: Variables, depth: num
 }
 
 function parseFile(path: string, hostVariables: Variables): ComposeFile {
-  // Loading the parser on first use keeps start-up fast.
-  const { parse }: typeof import('yaml') = require('yaml');
-  const document: unknown = parse(readFileSync(path, 'utf8'), {
-    merge: true,
-    // Settings can hold 64-bit numbers, which must keep all their digits.
-    intAsBigInt: true,
+  const text = readFileSync(path, 'utf8');
+  try {
     // A repeated key is no reason to reject the file. Its last value counts.
-    uniqueKeys: false,
-    maxAliasCount: MAX_ALIASES,
-    logLevel: 'error',
-  });
-  return { path, topLevel: readMap('the file', document), hostVariables };
+    const document = parseYamlDocument(text, { merge: true, uniqueKeys: false });
+    const topLevel = readMap('the file', document.toJS({ maxAliasCount: MAX_ALIASES }));
+    return { path, topLevel, hostVariables };
+  } catch (error) {
+    // The file can be one that another includes or extends.
+    throw new Error(`in ${path}, ${errorMessage(error)}`, { cause: error });
+  }
 }
 
 /** Of the long syntax only `path` counts, and its files are read separately, not merged. */

@@ -328,7 +328,8 @@ function isUnreadScript({ program, path }: Call): boolean {
 /** All scripts among `skippedCalls` share one note, because its advice is long. */
 function describeSkippedCall(call: Call, skippedCalls: readonly Call[]): string {
   const { program, path, args } = call;
-  if (path.includes(UNKNOWN)) {
+  // After a line break without a backslash, an argument such as `password=…` looks like a program.
+  if (path.includes(UNKNOWN) || path.includes('=')) {
     return `ottla does not understand a part of its command. ${IMAGE_ADVICE}`;
   }
   if (program === 'rpk') return `ottla does not run its rpk ${formatRpkSubcommand(args)}.`;

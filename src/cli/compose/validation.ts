@@ -55,7 +55,11 @@ export function checkUnsetReferences({ variables, unsetReferences }: Service): s
     const definition = findBrokerSetting(setting);
     if (definition === undefined) continue;
 
-    const message = `${variable} needs the variable ${unsetName}: set it in your shell or in .env.`;
+    // In a password such as `pa$word`, the name is a part of the secret.
+    const message =
+      definition.type === 'password'
+        ? `${variable} needs a variable: set it in your shell or in .env, or write $$ for a $.`
+        : `${variable} needs the variable ${unsetName}: set it in your shell or in .env.`;
     const value = parseSetting(definition, variables[variable] ?? '');
     if (isSettingProblem(value)) throw new Error(message);
     notes.push(message);
@@ -138,7 +142,8 @@ function appendVariableHint(message: string, { variables, unsetReferences }: Ser
     if (setting === undefined || !words.has(setting)) continue;
 
     const unsetName = unsetReferences.get(variable);
-    if (unsetName === undefined) hints.push(variable);
+    const isSecret = findBrokerSetting(setting)?.type === 'password';
+    if (unsetName === undefined || isSecret) hints.push(variable);
     else hints.push(`${variable}, in which \${${unsetName}} is not set`);
   }
   return hints.length === 0 ? message : `${message} See ${hints.join(' and ')}.`;

@@ -90,9 +90,11 @@ function expandSystemProperties(login: string, variables: Variables): string {
   return login.replace(PLACEHOLDER, (placeholder, name: string) => {
     const value = systemProperties.get(name);
     if (value === undefined) {
+      // Inside a longer value, the name can be a part of a password.
+      const label = login.includes(`"${placeholder}"`) ? name : 'NAME';
       throw new ExitError(
         USAGE,
-        `ottla: the JAAS file has ${placeholder}: add -D${name}=… to KAFKA_OPTS.`,
+        `ottla: the JAAS file has \${${label}}: add -D${label}=… to KAFKA_OPTS.`,
       );
     }
     // The value becomes part of a quoted string.

@@ -13,7 +13,11 @@ export function parseSettingPairs(pairs: readonly string[], flag = '--set'): Pro
   const settings = new Map<string, string>();
   for (const pair of pairs) {
     const keyEnd = pair.indexOf('=');
-    if (keyEnd < 1) throw new ExitError(USAGE, `ottla: ${flag} needs key=value, not '${pair}'.`);
+    if (keyEnd < 1) {
+      // The text after a wrong separator can be a password.
+      const start = pair.replace(/([:\s]).+/s, '$1…');
+      throw new ExitError(USAGE, `ottla: ${flag} needs key=value, not '${start}'.`);
+    }
     settings.set(pair.slice(0, keyEnd), pair.slice(keyEnd + 1));
   }
   return settings;

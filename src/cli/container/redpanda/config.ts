@@ -10,6 +10,7 @@ import { splitList } from '../../../base/split-list';
 import { errorMessage } from '../../../base/system-error';
 import type { Endpoint } from '../../../settings/listeners';
 import { toList } from '../../shared/values';
+import { parseYamlDocument } from '../../shared/yaml';
 import type { Container, Variables } from '../container';
 
 /** Redpanda's properties by name, or another YAML mapping. The values are not validated. */
@@ -106,10 +107,8 @@ function readYamlFile(path: string, locate: Container['locate']): Config {
 }
 
 function parseYaml(source: string, text: string): unknown {
-  // Loading the parser only here keeps startup fast for containers that have only flags.
-  const { parse }: typeof import('yaml') = require('yaml');
   try {
-    return parse(text, { intAsBigInt: true, logLevel: 'error' });
+    return parseYamlDocument(text).toJS();
   } catch (error) {
     throw new OperatorError(`${source} is not valid YAML: ${errorMessage(error)}`, {
       cause: error,

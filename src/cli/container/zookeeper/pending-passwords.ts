@@ -6,6 +6,7 @@
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import type { KafkaNode } from '../../../broker/node';
 import type { Platform } from '../../../platform/platform';
+import { parseSecretJson } from '../../../security/sasl/oauthbearer/token-validator';
 import { getPrivateFilePath } from '../../shared/ready-file';
 import type { Variables } from '../container';
 import { findSubstitute, listBrokers, readLocalBrokerPorts } from './find-brokers';
@@ -57,7 +58,9 @@ export async function storeQueuedPasswords(node: KafkaNode, platform: Platform):
   if (file === undefined || !existsSync(file)) return;
 
   const lines = readFileSync(file, 'utf8').trim().split('\n');
-  const passwords = lines.flatMap((line): PendingPassword[] => JSON.parse(line));
+  const passwords = lines.flatMap(
+    (line) => parseSecretJson(Buffer.from(line)) as PendingPassword[],
+  );
   await storePasswords(node, platform, passwords);
 }
 
