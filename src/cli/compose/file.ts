@@ -7,7 +7,7 @@ import { dirname, join, posix, resolve } from 'node:path';
 import { splitList } from '../../base/split-list';
 import { errorMessage } from '../../base/system-error';
 import { toList } from '../shared/values';
-import { parseYamlDocument } from '../shared/yaml';
+import { parseYaml } from '../shared/yaml';
 import {
   type Fields,
   isMap,
@@ -66,8 +66,6 @@ interface Networks {
 
 /** A longer chain of references between files or services counts as a cycle. */
 const MAX_DEPTH = 20;
-/** Large files use YAML anchors in each of their many services. */
-const MAX_ALIASES = 100_000;
 const HOST_BINDING_OPTION = 'com.docker.network.bridge.host_binding_ipv4';
 /** With `network_mode: service:NAME`, a container shares the network of another service. */
 const SHARED_NETWORK_PREFIX = 'service:';
@@ -107,9 +105,8 @@ function parseFile(path: string, hostVariables: Variables): ComposeFile {
   const text = readFileSync(path, 'utf8');
   try {
     // A repeated key is no reason to reject the file. Its last value counts.
-    const document = parseYamlDocument(text, { merge: true, uniqueKeys: false });
-    const topLevel = readMap('the file', document.toJS({ maxAliasCount: MAX_ALIASES }));
-    return { path, topLevel, hostVariables };
+    const document = parseYaml(text, { merge: true, uniqueKeys: false });
+    return { path, topLevel: readMap('the file', document), hostVariables };
   } catch (error) {
     // The file can be one that another includes or extends.
     throw new Error(`in ${path}, ${errorMessage(error)}`, { cause: error });
@@ -321,7 +318,12 @@ function resolveExtends(name: string, file: ComposeFile, depth = 0): Fields {
   const baseFile =
     basePath === '' ? file : parseFile(resolve(dirname(file.path), basePath), file.hostVariables);
   const baseFields = resolveExtends(readString('extends', reference.service), baseFile, depth + 1);
-  return mergeFields(baseFields, fields, dirname(resolve(baseFile.path)));
+  return mergeFields(omitReplaced(baseFields, fields), fields, dirname(resolve(baseFile.path)));
+}
+
+/** Omits the fields that `derived` tags with `!override` or `!reset`. See `parseYaml`. */
+function omitReplaced(base: Fields, derived: Fields): Fields {
+  return Object.fromEntries(Object.entries(base).filter(([name]) => !(`!${name}` in derived)));
 }
 
 /**
@@ -331,10 +333,11 @@ function resolveExtends(name: string, file: ComposeFile, depth = 0): Fields {
 function mergeFields(base: Fields, derived: Fields, baseDir: string): Fields {
   const envFiles = toList(base.env_file).map((item) => rebasePath(item, baseDir, RELATIVE_PATH));
   const volumes = toList(base.volumes).map((item) => rebasePath(item, baseDir, RELATIVE_VOLUME));
+  const variables = readEnvironment(derived.environment);
   return {
     ...base,
     ...derived,
-    environment: { ...readEnvironment(base.environment), ...readEnvironment(derived.environment) },
+    environment: { ...omitReplaced(readEnvironment(base.environment), variables), ...variables },
     env_file: [...envFiles, ...toList(derived.env_file)],
     volumes: [...volumes, ...toList(derived.volumes)],
     ports: [...toList(base.ports), ...toList(derived.ports)],

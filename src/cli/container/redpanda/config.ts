@@ -10,7 +10,7 @@ import { splitList } from '../../../base/split-list';
 import { errorMessage } from '../../../base/system-error';
 import type { Endpoint } from '../../../settings/listeners';
 import { toList } from '../../shared/values';
-import { parseYamlDocument } from '../../shared/yaml';
+import { parseYaml } from '../../shared/yaml';
 import type { Container, Variables } from '../container';
 
 /** Redpanda's properties by name, or another YAML mapping. The values are not validated. */
@@ -80,7 +80,7 @@ function readOverrides(flags: readonly string[]): Config {
       throw new OperatorError(`--set of ${name} is not supported: set the whole listener.`);
     }
     const isCollection = value.startsWith('[') || value.startsWith('{');
-    overrides.set(name, isCollection ? parseYaml(`--set ${name}`, value) : value);
+    overrides.set(name, isCollection ? parseConfig(`--set ${name}`, value) : value);
   }
 
   for (const id of readFlagValues(flags, '--node-id')) overrides.set('node_id', id);
@@ -103,12 +103,12 @@ function readFlagValues(words: readonly string[], flag: string, shortFlag?: stri
 function readYamlFile(path: string, locate: Container['locate']): Config {
   const localPath = locate(path);
   if (localPath === undefined || !existsSync(localPath)) return {};
-  return toMapping(parseYaml(path, readFileSync(localPath, 'utf8')));
+  return toMapping(parseConfig(path, readFileSync(localPath, 'utf8')));
 }
 
-function parseYaml(source: string, text: string): unknown {
+function parseConfig(source: string, text: string): unknown {
   try {
-    return parseYamlDocument(text).toJS();
+    return parseYaml(text);
   } catch (error) {
     throw new OperatorError(`${source} is not valid YAML: ${errorMessage(error)}`, {
       cause: error,
