@@ -11,7 +11,7 @@ beforeAll(async () => {
 });
 afterAll(() => setup.stop());
 afterEach(() => {
-  expect(unexpected(setup.warnings)).toEqual([]);
+  expect(unexpected(setup.warnings.splice(0))).toEqual([]);
 });
 
 async function send(topic: string, values: readonly string[]): Promise<void> {

@@ -18,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => setup.stop());
 afterEach(() => {
-  expect(unexpected(setup.warnings)).toEqual([]);
+  expect(unexpected(setup.warnings.splice(0))).toEqual([]);
 });
 
 async function consumer(config: ConsumerConfig, topic: string, fromBeginning = true) {

@@ -17,7 +17,7 @@ beforeAll(async () => {
 });
 afterAll(() => setup.stop());
 afterEach(() => {
-  expect(unexpected(setup.warnings)).toEqual([]);
+  expect(unexpected(setup.warnings.splice(0))).toEqual([]);
 });
 
 async function producer(config: ProducerConfig = {}): Promise<Producer> {

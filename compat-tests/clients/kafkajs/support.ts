@@ -45,6 +45,8 @@ export async function setUp(options: StartBrokerOptions = {}): Promise<Setup> {
       new Kafka({
         clientId: 'compat',
         brokers: broker.brokers,
+        // The default of one second is too short for a busy machine.
+        connectionTimeout: 30_000,
         logLevel: logLevel.WARN,
         logCreator: () => (entry: LogEntry) => {
           warnings.push(`${entry.namespace}: ${entry.log.message} ${describe(entry)}`);
@@ -116,6 +118,6 @@ export async function createTopic(
 ): Promise<void> {
   const admin = setup.kafka().admin();
   await admin.connect();
-  await admin.createTopics({ topics: [{ topic, ...config }] });
+  await admin.createTopics({ topics: [{ topic, ...config }], timeout: 30_000 });
   await admin.disconnect();
 }

@@ -7,7 +7,7 @@ beforeAll(async () => {
 });
 afterAll(() => setup.stop());
 afterEach(() => {
-  expect(unexpected(setup.warnings)).toEqual([]);
+  expect(unexpected(setup.warnings.splice(0))).toEqual([]);
 });
 
 async function producer(transactionalId: string, config: ProducerConfig = {}): Promise<Producer> {

@@ -8,6 +8,7 @@ afterEach(async () => {
   for (const broker of started.splice(0)) await broker.stop();
 });
 
+const CLIENT_OPTIONS = { logLevel: logLevel.NOTHING, connectionTimeout: 30_000 };
 const PEM = {
   listeners: 'SSL://localhost:0',
   'ssl.keystore.type': 'PEM',
@@ -25,7 +26,7 @@ async function start(settings: Readonly<Record<string, string>> = {}): Promise<R
 
 test('kafkajs produces and consumes over TLS', async () => {
   const { brokers } = await start();
-  const kafka = new Kafka({ brokers, ssl: { ca: AUTHORITY }, logLevel: logLevel.NOTHING });
+  const kafka = new Kafka({ ...CLIENT_OPTIONS, brokers, ssl: { ca: AUTHORITY } });
   const producer = kafka.producer();
   await producer.connect();
   await producer.send({ topic: 'greetings', messages: [{ value: 'hello' }] });
@@ -46,7 +47,7 @@ test('with ssl.client.auth=required, only clients with a certificate can connect
   const { brokers } = await start({ 'ssl.client.auth': 'required' });
   const topics = async (ssl: object) => {
     const retry = { retries: 0 };
-    const options = { brokers, ssl: { ca: AUTHORITY, ...ssl }, logLevel: logLevel.NOTHING, retry };
+    const options = { ...CLIENT_OPTIONS, brokers, ssl: { ca: AUTHORITY, ...ssl }, retry };
     const admin = new Kafka(options).admin();
     try {
       await admin.connect();

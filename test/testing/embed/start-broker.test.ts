@@ -34,11 +34,13 @@ async function errorOf(options: StartBrokerOptions): Promise<string> {
   throw new Error('it started', { cause: failure });
 }
 
+const CLIENT_OPTIONS = { logLevel: logLevel.NOTHING, connectionTimeout: 30_000 };
+
 const adminOf = async <Result>(
   { brokers }: RunningBroker,
   use: (admin: ReturnType<Kafka['admin']>) => Promise<Result>,
 ): Promise<Result> => {
-  const admin = new Kafka({ brokers, logLevel: logLevel.NOTHING }).admin();
+  const admin = new Kafka({ ...CLIENT_OPTIONS, brokers }).admin();
   await admin.connect();
   try {
     return await use(admin);
@@ -52,7 +54,7 @@ const topicsOf = (broker: RunningBroker): Promise<string[]> =>
 
 async function produce({ brokers }: RunningBroker, topic: string, value: string): Promise<void> {
   const retry = { retries: 0 };
-  const producer = new Kafka({ brokers, logLevel: logLevel.NOTHING, retry }).producer();
+  const producer = new Kafka({ ...CLIENT_OPTIONS, brokers, retry }).producer();
   await producer.connect();
   await producer.send({ topic, messages: [{ value }] }).finally(() => producer.disconnect());
 }
@@ -129,7 +131,7 @@ describe('a broker in this process', () => {
   test('works with kafkajs', async () => {
     const broker = await start({ topics: ['orders'] });
     await produce(broker, 'orders', 'one');
-    const client = new Kafka({ brokers: broker.brokers, logLevel: logLevel.NOTHING });
+    const client = new Kafka({ ...CLIENT_OPTIONS, brokers: broker.brokers });
     const consumer = client.consumer({ groupId: 'readers', maxWaitTimeInMs: 100 });
     await consumer.connect();
     await consumer.subscribe({ topic: 'orders', fromBeginning: true });

@@ -70,6 +70,7 @@ const kafkaOf = ({ brokers }: Target, errors: string[] = []) =>
       () =>
       ({ log }) =>
         void errors.push(log.message),
+    connectionTimeout: 30_000,
     retry: { initialRetryTime: 10, retries: 20 },
   });
 

@@ -36,8 +36,8 @@ async function createCredential(mechanism: (typeof SCRAM_MECHANISMS)[number]): P
       host: 'localhost',
       port: Number(broker.advertised[0]?.split(':')[1]),
       clientId: 'test',
-      connectTimeoutMs: 10_000,
-      requestTimeoutMs: 10_000,
+      connectTimeoutMs: 30_000,
+      requestTimeoutMs: 30_000,
     },
   );
   const salt = Buffer.from('salt');
@@ -61,6 +61,7 @@ const topicsSeenBy = async (sasl: SASLOptions | undefined): Promise<string[]> =>
   const kafka = new Kafka({
     brokers: broker.advertised.slice(1),
     logLevel: logLevel.NOTHING,
+    connectionTimeout: 30_000,
     retry: { retries: 0 },
     // A copy, because KafkaJS keeps the password in this object.
     ...(sasl === undefined ? {} : { sasl: { ...sasl } }),

@@ -51,6 +51,7 @@ async function topicsSeenWith(token: string, listener: 'signed' | 'unsecured'): 
   const kafka = new Kafka({
     brokers: [broker.advertised[listener === 'signed' ? 1 : 2] ?? ''],
     logLevel: logLevel.NOTHING,
+    connectionTimeout: 30_000,
     retry: { retries: 0 },
     sasl: { mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value: token }) },
   });
