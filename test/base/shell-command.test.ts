@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { shellCommand } from '../../src/base/shell-command';
 import { formatCommand } from '../../src/tools/explain/sentence';
-import { skipOnWindows } from '../support/skip';
+import { skipOnWindows, skipWithoutBash } from '../support/skip';
 
 const testWithShell = skipOnWindows('Windows has no POSIX shell').test;
 const run = (shell: string, words: readonly string[]) =>
@@ -10,7 +10,7 @@ const run = (shell: string, words: readonly string[]) =>
 const PLAIN = ['', 'a b', "it's", '$(echo no)', '`no`;*', '~', '=ls', 'a\\', "\\'", '\\\\n'];
 const WITH_CONTROLS = ["a\n\u001b[201~\\n'", 'ä\u202e1', "\t'; echo injected #"];
 
-testWithShell('bash reads the words of a command unchanged', () => {
+skipWithoutBash().test('bash reads the words of a command unchanged', () => {
   const words = [...PLAIN, ...WITH_CONTROLS];
   expect(run('bash', words)).toBe(`${words.join('|')}|`);
 });

@@ -41,7 +41,9 @@ import {
 import { ALL_MESSAGES, versionsOf } from '../support/messages';
 
 test('the facts are from the release of Kafka that the tests use', () => {
-  const outdatedFiles = readdirSync(FACTS_DIR).filter(
+  const files = readdirSync(FACTS_DIR).filter((name) => name.endsWith('.txt'));
+  expect(files).not.toEqual([]);
+  const outdatedFiles = files.filter(
     (file) => !readFileSync(join(FACTS_DIR, file), 'utf8').includes(`Kafka ${KAFKA_VERSION},`),
   );
   if (outdatedFiles.length === 0) return;

@@ -23,7 +23,9 @@ const LATER = {
 
 const USER_TEXT = [
   ...['docs/guides', 'docs/reference'].flatMap((dir) =>
-    readdirSync(join(ROOT, dir)).map((name) => `${dir}/${name}`),
+    readdirSync(join(ROOT, dir))
+      .filter((name) => name.endsWith('.md'))
+      .map((name) => `${dir}/${name}`),
   ),
   ...['.', 'docs', 'packages/python'].map((dir) => `${dir}/README.md`),
   'docs/index.md',

@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, delimiter, join, resolve } from 'node:path';
 import { parse } from 'yaml';
 import { ROOT } from '../support/root';
-import { skipOnWindows } from '../support/skip';
+import { skipWithoutBash } from '../support/skip';
 
 const { latest } = require('../../scripts/release/support');
 const { FULL_SECONDS } = require('../../scripts/steps');
@@ -33,7 +33,7 @@ interface Job {
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 const readWorkflow = (file: string) => parse(read(`.github/workflows/${file}`));
-const FILES = readdirSync(join(ROOT, '.github/workflows'));
+const FILES = readdirSync(join(ROOT, '.github/workflows')).filter((name) => /\.ya?ml$/.test(name));
 
 /** A matrix that another job computes counts as one job. */
 function listCombinations({ strategy }: Job): Values[] {
@@ -208,7 +208,7 @@ describe('a release', () => {
   });
 });
 
-skipOnWindows('Windows has no POSIX shell').test.each([
+skipWithoutBash().test.each([
   ['is on', 'echo workflow', 0, /^enabled=true\n$/],
   [
     'is off',

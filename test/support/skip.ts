@@ -1,4 +1,5 @@
 /** The only way to skip a test. The reporter prints the reasons at the end of a run. */
+import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 
@@ -25,6 +26,12 @@ export const skipWithoutTool = (name: string, isInstalled: boolean): Definitions
 
 export const skipOnWindows = (reason: string): Definitions =>
   skipIf(process.platform === 'win32', reason);
+
+/** Alpine has no bash. This is a function, so that only the files that need bash look for it. */
+export function skipWithoutBash(): Definitions {
+  if (process.platform === 'win32') return skipOnWindows('Windows has no POSIX shell');
+  return skipIf(spawnSync('bash', ['-c', ':']).status !== 0, 'this system has no bash');
+}
 
 export const skipUnlessLinux = (reason: string): Definitions =>
   skipIf(process.platform !== 'linux', reason);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
 const DIR = join(__dirname, '../../dist/console');
-const names = readdirSync(DIR);
+const names = readdirSync(DIR).filter((name) => !name.startsWith('.'));
 const textOf = (name: string) => readFileSync(join(DIR, name), 'utf8');
 
 test('the first view needs at most 100 kB gzipped', () => {

@@ -8,6 +8,7 @@ import { Errors } from '../../../src/protocol/errors';
 import { startBroker } from '../../../src/testing/embed/start-broker';
 import { startCluster } from '../../../src/testing/embed/start-cluster';
 import { eventually } from '../../support/eventually';
+import { skipWithoutIpv6 } from '../../support/skip';
 import { ask, liveBrokers, others } from './cluster-requests';
 
 test('a listener that is missing from advertised.listeners is not given to clients', async () => {
@@ -39,9 +40,8 @@ test('a broker returns the address it listens on and the advertised address', as
 });
 
 describe('a cluster in this process', () => {
-  test('puts an IPv6 host in brackets', async () => {
-    // This form of 127.0.0.1 also works on a machine that lacks the address ::1.
-    const host = '[::ffff:127.0.0.1]';
+  skipWithoutIpv6.test('puts an IPv6 host in brackets', async () => {
+    const host = '[::1]';
     await using cluster = await startCluster({
       nodes: 1,
       settings: { listeners: `PLAINTEXT://${host}:0,CONTROLLER://localhost:0` },
