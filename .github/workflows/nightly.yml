@@ -107,7 +107,8 @@ jobs:
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
           node-version: 24
-      - run: npm audit --omit=dev
+      # `--include=prod` replaces the `include=dev` of .npmrc, which would override `--omit`.
+      - run: npm audit --omit=dev --include=prod
 
   newest-dependencies:
     runs-on: ubuntu-24.04

@@ -145,7 +145,8 @@ test("the nightly run has the README's commands on the oldest and the newest Nod
 });
 
 test('the nightly run audits the runtime dependencies', () => {
-  expect(listJobsOf('the nightly run').flatMap(listCommands)).toContain('npm audit --omit=dev');
+  const commands = listJobsOf('the nightly run').flatMap(listCommands);
+  expect(commands).toContain('npm audit --omit=dev --include=prod');
 });
 
 test('a job may take twice its recorded time, and ten minutes for its downloads', () => {

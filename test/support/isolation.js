@@ -10,8 +10,8 @@ const { join } = require('node:path');
 const KEPT_VARIABLES = new Set([
   // For starting programs, and for temporary files.
   ...['PATH', 'PATHEXT', 'COMSPEC', 'SYSTEMROOT', 'LD_LIBRARY_PATH', 'TMPDIR', 'TEMP', 'TMP'],
-  // Jest sets these.
-  ...['NODE_ENV', 'JEST_WORKER_ID'],
+  // Jest sets this.
+  'JEST_WORKER_ID',
   // The options of our tests.
   ...['CI', 'FC_SEED', 'SEED', 'RAFT_SEEDS', 'SEQUENCE_SEEDS', 'STORIES', 'TEST_SAMPLE'],
   ...['CHROMIUM', 'BROWSER_TIMEOUT_MS', 'SCREENSHOTS'],
@@ -30,6 +30,8 @@ function isolate() {
   );
   replaceVariables({
     ...Object.fromEntries(kept),
+    // Jest sets this only if the shell has not. KafkaJS, for example, retries differently with it.
+    NODE_ENV: 'test',
     HOME: directory,
     USERPROFILE: directory,
     // Otherwise ts-node in a child process would look for this file in the working directory.
