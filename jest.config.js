@@ -1,4 +1,10 @@
-const { availableParallelism } = require('node:os');
+const { availableParallelism, totalmem } = require('node:os');
+
+const BYTES_PER_WORKER = 750 * 2 ** 20;
+// A container can see many cores but have little memory. Without a limit, Node.js reports 0 or a
+// huge number. Free memory would be the wrong measure, because macOS fills it with caches.
+const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
+const workersThatFit = Math.max(1, Math.floor(memoryBytes / BYTES_PER_WORKER));
 
 const swc = [
   '@swc/jest',
@@ -39,8 +45,8 @@ module.exports = {
   // A worker with 700 MB needs 0.3 s to exit although nothing keeps it alive, so on a busy machine
   // it misses the default of 0.5 s. Jest still reports a socket that a test has left open.
   workerGracefulExitTimeout: 10_000,
-  // Slow tests often wait for processes, timers and clients. `npm test` has one worker per core.
-  maxWorkers: Math.ceil(availableParallelism() * 1.5),
+  // Slow tests often wait for processes, timers and clients. `npm test` has fewer workers.
+  maxWorkers: Math.min(Math.ceil(availableParallelism() * 1.5), workersThatFit),
   // For `npm run test:coverage`. With all of src/, each worker needs 2 GB of memory.
   collectCoverageFrom: [
     'src/{storage,replication,raft,controller,group,transaction,testing/idle}/**/*.ts',

@@ -161,6 +161,8 @@ module.exports = {
   'package.json': 'package slow embed install',
   'package-lock.json': 'package slow embed install damaged-batches',
   'jest.config.js': 'slow',
+  'jest.fast.config.js': 'tests',
+  '.npmrc': 'package install',
   'tsconfig.json': 'package',
   '.dependency-cruiser.js': 'layers',
   'knip.json': 'layers',

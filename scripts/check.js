@@ -22,7 +22,7 @@ const SLOW_TEST = /\.slow\.test\.ts$/;
 /** `test/` has the same tree as `src/`, and also has directories for `web/` and `bench/`. */
 const MODULE = /^(?:src\/|test\/)?((?:tools\/)?[^/]+)\//;
 /** If such a file belongs to no module, any test can depend on it. */
-const SHARED_FILE = /^(src\/|test\/|jest\.config\.js$|package(-lock)?\.json$)/;
+const SHARED_FILE = /^(src\/|test\/|jest(\.fast)?\.config\.js$|package(-lock)?\.json$)/;
 
 const git = (cwd, ...args) =>
   execFileSync('git', args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });

@@ -49,7 +49,7 @@ const allFiles = [
   ...['README', 'ARCHITECTURE', 'CONTRIBUTING', 'RELEASING', 'CHANGELOG', 'SECURITY'].map(
     (name) => `${name}.md`,
   ),
-  ...['jest.config.js', '.dependency-cruiser.js'],
+  ...['jest.config.js', 'jest.fast.config.js', '.dependency-cruiser.js'],
   ...[...PROJECT, 'examples', 'image', 'packages', '.github'].flatMap(filesBelow),
 ];
 
