@@ -17,7 +17,7 @@ export interface CommittedOffset {
   readonly expireTimestampMs: bigint;
   /** The id that the topic had at the time of the commit; all zeros if unknown. */
   readonly topicId: Uuid;
-  /** The offset of the record in the log. The newest record wins. */
+  /** Where the log has this commit. The newest commit wins. */
   readonly recordOffset: Offset;
 }
 

@@ -50,14 +50,13 @@ const RACK_AWARE_SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSel
 const retentionMs: ValidValues = {
   kind: 'custom',
   text: '[1,...] or -1',
-  problem: (_name, value) =>
-    value === 0n ? 'Value must be -1, for no limit, or at least 1' : undefined,
+  problem: (value) => (value === 0n ? 'Value must be -1, for no limit, or at least 1' : undefined),
 };
 
 const connectionOverrides: ValidValues = {
   kind: 'custom',
   text: 'address:number,…',
-  problem: (_name, value) =>
+  problem: (value) =>
     readList(String(value)).every((item) => /^(\S+:\d+)?$/.test(item))
       ? undefined
       : 'Write address:number, separated by commas',
@@ -283,7 +282,7 @@ const ROWS = [
   list('group.share.assignors', 'simple', 'medium',
     'The assignors that share groups can use.'),
   int('group.share.delivery.count.limit', '5', 'medium',
-    'The maximum number of delivery attempts for a record in a share group.',
+    'How often a share group delivers a record before it gives up on it.',
     { valid: between(2, 10) }),
   string('group.share.dlq.manager.class.name',
     'org.apache.kafka.server.share.dlq.DefaultShareGroupDLQManager',

@@ -65,9 +65,7 @@ function intervalProblem(
   if (!overrides.has('interval.ms')) return undefined;
   const interval = Number(values.get('interval.ms'));
   if (interval >= 100 && interval <= 3_600_000) return undefined;
-  return invalidRequest(
-    `Invalid value ${interval} for interval.ms, interval must be between 100 and 3600000 (1 hour)`,
-  );
+  return invalidRequest(`interval.ms is ${interval}: set it to a value from 100 to 3600000.`);
 }
 
 function matchProblem(
@@ -76,11 +74,14 @@ function matchProblem(
 ): SettingProblem | undefined {
   for (const condition of values.get('match') as readonly string[]) {
     const [name = '', pattern = '', ...rest] = condition.split('=');
-    const illegal = `Illegal client matching pattern: ${condition}`;
+    const invalid = `match has the invalid condition '${condition}'`;
     const isPair = pattern !== '' && rest.every((part) => part === '');
-    if (!isPair || !MATCHED.has(name.trim())) return invalidSetting(illegal);
+    if (!isPair) return invalidSetting(`${invalid}: write property=pattern.`);
+    if (!MATCHED.has(name.trim())) {
+      return invalidSetting(`${invalid}: start with one of ${[...MATCHED].join(', ')}.`);
+    }
     const problem = patternProblem(pattern.trim());
-    if (problem !== undefined) return invalidSetting(`${illegal}. ${problem}`);
+    if (problem !== undefined) return invalidSetting(`${invalid}. ${problem}`);
   }
   return undefined;
 }

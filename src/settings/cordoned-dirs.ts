@@ -22,8 +22,5 @@ export function cordonProblem(
   }
   const missing = cordoned.filter((entry) => !dirs.some((one) => resolve(one) === resolve(entry)));
   if (missing.length === 0) return undefined;
-  return (
-    'All entries in cordoned.log.dirs must be present in log.dirs or log.dir. ' +
-    `Missing entries : ${missing.join(', ')}`
-  );
+  return `cordoned.log.dirs contains ${missing.join(', ')}: list only directories of log.dirs.`;
 }

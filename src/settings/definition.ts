@@ -35,7 +35,7 @@ export type ValidValues =
   | {
       readonly kind: 'custom';
       readonly text: string;
-      readonly problem: (name: string, value: SettingValue) => string | undefined;
+      readonly problem: (value: SettingValue) => string | undefined;
     };
 
 /** Kafka's numbers for where the value of a setting comes from. */
@@ -127,15 +127,15 @@ export const oneOf = (...values: readonly string[]): ValidValues => ({ kind: 'on
 export const validGzipLevel: ValidValues = {
   kind: 'custom',
   text: '[1,...,9] or -1',
-  problem: (_name, value) =>
+  problem: (value) =>
     value === -1 || (Number(value) >= 1 && Number(value) <= 9)
       ? undefined
-      : 'Value must be between 1 and 9 or equal to -1',
+      : 'Use a level from 1 to 9, or -1 for the default of gzip',
 };
 export const validHttpUrl: ValidValues = {
   kind: 'custom',
   text: 'an http or https URL',
-  problem: (_name, value) =>
+  problem: (value) =>
     !value || (/^https?:\/\//i.test(String(value)) && URL.canParse(String(value)))
       ? undefined
       : 'Value must be a URL like http://localhost:8081',
@@ -302,7 +302,7 @@ function parseValue(
     case 'boolean': {
       const lower = trimmed.toLowerCase();
       if (lower === 'true' || lower === 'false') return lower === 'true';
-      return invalid('Expected value to be either true or false');
+      return invalid('Use true or false');
     }
     case 'int':
       return parseInteger(trimmed, 31n) ?? invalid('Not a number of type INT');
@@ -344,7 +344,7 @@ function validationError(
     case 'not-empty':
       return value === '' ? invalid('String must be non-empty') : undefined;
     case 'custom': {
-      const why = valid.problem(name, value);
+      const why = valid.problem(value);
       return why === undefined ? undefined : invalid(why);
     }
   }
@@ -356,11 +356,11 @@ function listError(
   valid: Extract<ValidValues, { kind: 'list' }>,
 ): string | undefined {
   if (elements.length === 0 && !valid.mayBeEmpty) {
-    const choices = describeValidValues(valid) || 'any non-empty value';
-    return `Configuration '${name}' must not be empty. Valid values include: ${choices}`;
+    const choices = valid.values.join(' or ') || 'a value';
+    return `${name} is an empty list: add ${choices}`;
   }
   for (const element of elements) {
-    if (element === '') return `Configuration '${name}' values must not be empty.`;
+    if (element === '') return `${name} has an empty element: remove the extra comma`;
     if (valid.values.length > 0 && !valid.values.includes(element)) {
       return invalidValue(name, element, `String must be one of: ${valid.values.join(', ')}`);
     }
@@ -368,7 +368,10 @@ function listError(
   return undefined;
 }
 
-/** The beginning is the same in all of Kafka's messages about invalid values. */
+/**
+ * Kafka's PlaintextAdminIntegrationTest compares this form, with the reasons "Value must be no more
+ * than" and "String must be one of".
+ */
 const invalidValue = (name: string, value: string, why: string): string =>
   `Invalid value ${value} for configuration ${name}: ${why}`;
 

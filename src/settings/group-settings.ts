@@ -62,7 +62,7 @@ export const GROUP_SETTINGS = new SettingsTable<SettingDefinition>([
     'The duration of the acquisition lock that a consumer holds on a record.',
     { valid: atLeast(1000) }),
   int('share.delivery.count.limit', defaultFromBroker('group.share.delivery.count.limit'), 'medium',
-    'The maximum number of delivery attempts for a record in a share group.',
+    'How often the share group delivers a record before it gives up on it.',
     { valid: atLeast(2) }),
   int('share.partition.max.record.locks',
     defaultFromBroker('group.share.partition.max.record.locks'), 'medium',
@@ -163,7 +163,7 @@ function duplicateTagProblem(group: ReadonlyMap<string, string>): SettingProblem
   const text = group.get(name)?.trim() ?? '';
   const tags = readList(text);
   if (new Set(tags).size === tags.length) return undefined;
-  return invalidSetting(`${name} must not contain duplicate tag keys.`);
+  return invalidSetting(`${name} is ${text}: list each tag only once.`);
 }
 
 function boundsProblem(
@@ -176,6 +176,7 @@ function boundsProblem(
     const least = min === undefined ? Number.NEGATIVE_INFINITY : Number(brokerValue(min));
     const most = max === undefined ? Number.POSITIVE_INFINITY : Number(brokerValue(max));
     if (Number(value) >= least && Number(value) <= most) continue;
+    // Kafka's ConfigCommandIntegrationTest compares these messages.
     if (min === undefined) return invalidSetting(`${name} must be less than or equal to ${most}`);
     if (max === undefined)
       return invalidSetting(`${name} must be greater than or equal to ${least}`);
@@ -193,10 +194,9 @@ function assignorProblem(
   if (chosen === undefined) return undefined;
   const known = assignorNames(readList(brokerValue('group.streams.assignors')));
   if (known.includes(String(chosen))) return undefined;
-  return invalidSetting(
-    `${name} '${String(chosen)}' is not a registered task assignor. ` +
-      `Registered assignors are: [${known.join(', ')}].`,
-  );
+  // Kafka's StreamsGroupHeartbeatRequestTest compares the part before the colon.
+  const problem = `'${String(chosen)}' is not a registered task assignor`;
+  return invalidSetting(`${problem}: set ${name} to one of ${known.join(', ')}.`);
 }
 
 /** The short names for `group.consumer.assignors`, which may also list Kafka's Java classes. */
@@ -228,6 +228,7 @@ function sessionProblem(
     const effective = (name: string): number =>
       Number(values.get(name) ?? brokerValue(`group.${name}`));
     if (effective(session) > effective(heartbeat)) continue;
+    // Kafka's ConfigCommandIntegrationTest compares this message.
     return invalidSetting(`${session} must be greater than ${heartbeat}`);
   }
   return undefined;
@@ -237,17 +238,14 @@ function deadLetterProblem(values: SettingValues): SettingProblem | undefined {
   const name = 'errors.deadletterqueue.topic.name';
   const topic = values.get(name);
   if (typeof topic !== 'string' || !topic.startsWith('__')) return undefined;
-  return invalidSetting(`${name}: DLQ topic name must not start with '__'`);
+  return invalidSetting(`${name} is ${topic}, but the prefix __ is reserved for internal topics.`);
 }
 
-function offsetResetProblem(name: string, value: SettingValue): string | undefined {
+function offsetResetProblem(value: SettingValue): string | undefined {
   const text = String(value);
   const lower = text.toLowerCase();
   if (lower === 'earliest' || lower === 'latest') return undefined;
   const duration = /^by_duration:(.+)$/i.exec(text)?.[1];
   if (duration !== undefined && isoDurationMs(duration) !== undefined) return undefined;
-  return (
-    `Invalid value \`${text}\` for configuration ${name}. The value must be either ` +
-    "'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'."
-  );
+  return 'Use earliest, latest, or by_duration: and an ISO 8601 duration, like by_duration:PT1H';
 }

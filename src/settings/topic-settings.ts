@@ -267,6 +267,7 @@ export function validateTopicSettings(
   // This is the row `removed-topic-settings` in `differences.ts`.
   const known = isStrict(brokerProperties) ? topicSettingsOf(brokerProperties) : table;
   for (const name of topic.keys()) {
+    // Karafka's command `topics` recognizes this message by its beginning.
     if (!known.has(name)) return invalidSetting(`Unknown topic config name: ${name}`);
   }
   const rawValues = new Map<string, string>();
@@ -286,8 +287,7 @@ function compactionLagProblem(values: SettingValues): SettingProblem | undefined
   const max = values.get('max.compaction.lag.ms') as bigint;
   if (min <= max) return undefined;
   return invalidSetting(
-    `conflict topic config setting min.compaction.lag.ms (${min}) > ` +
-      `max.compaction.lag.ms (${max})`,
+    `min.compaction.lag.ms is ${min}, but must not exceed max.compaction.lag.ms, which is ${max}.`,
   );
 }
 
@@ -297,29 +297,25 @@ function remoteStorageProblem(
   existing: RawValues,
 ): SettingProblem | undefined {
   if (values.get('remote.storage.enable') === true) {
+    // Kafka's RemoteTopicCrudTest compares the part before the colon.
     return invalidSetting(
-      'Tiered Storage functionality is disabled in the broker. ' +
-        'Topic cannot be configured with remote log storage.',
+      'Tiered Storage functionality is disabled in the broker: ' +
+        'ottla has no remote storage, so set remote.storage.enable to false.',
     );
   }
   const wasEnabled = existing.get('remote.storage.enable')?.trim().toLowerCase() === 'true';
   if (wasEnabled && values.get('remote.log.delete.on.disable') !== true) {
     return invalidSetting(
-      'It is invalid to disable remote storage without deleting remote data. ' +
-        'To keep the remote data and only read it, set `remote.storage.enable=true,' +
-        'remote.log.copy.disable=true`. To disable remote storage and delete its data, set ' +
-        '`remote.storage.enable=false,remote.log.delete.on.disable=true`.',
+      'remote.storage.enable was true, so the topic may have records in remote storage. ' +
+        'To give them up, also set remote.log.delete.on.disable=true.',
     );
   }
   return undefined;
 }
 
-function throttledReplicasProblem(name: string, value: SettingValue): string | undefined {
+function throttledReplicasProblem(value: SettingValue): string | undefined {
   const replicas = value as readonly string[];
   if (replicas.join('') === '*') return undefined;
   if (replicas.every((replica) => /^([0-9]+:[0-9]+)?$/.test(replica))) return undefined;
-  return (
-    `${name} must be the literal '*' or a list of replicas in the following format: ` +
-    '[partitionId]:[brokerId],[partitionId]:[brokerId],...'
-  );
+  return 'Write partition:broker pairs, like 0:1,1:2, or only * for all replicas';
 }

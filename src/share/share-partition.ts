@@ -255,17 +255,19 @@ export class SharePartition {
     rules: ShareRules,
     nowMs: number,
   ): boolean {
-    if ((acknowledgements.at(-1)?.lastOffset ?? -1) >= this.endOffset) {
-      if (this.#ranges.length === 0) throw invalidState(NOT_IN_WINDOW);
-      throw new ApiError(Errors.INVALID_REQUEST, PAST_WINDOW);
+    const lastOffset = acknowledgements.at(-1)?.lastOffset ?? -1;
+    if (lastOffset >= this.endOffset) {
+      const message = `Offset ${lastOffset} is not in flight: acknowledge only acquired records.`;
+      if (this.#ranges.length === 0) throw invalidState(message);
+      throw new ApiError(Errors.INVALID_REQUEST, message);
     }
     const maxRanges = Math.max(MAX_RANGES, this.#ranges.length);
     const { ranges, spans } = this.#splitAt(acknowledgements);
     try {
       if (this.#ranges.length > maxRanges) throw new ApiError(Errors.INVALID_REQUEST, RANGE_LIMIT);
       ranges.forEach((range, at) => {
-        if (!isLocked(range) || range.lockedUntilMs <= nowMs) throw invalidState(NOT_ACQUIRED);
-        if (range.memberId !== memberId) throw invalidState(NOT_OWNER);
+        if (!isLocked(range) || range.lockedUntilMs <= nowMs) throw notAcquired(range);
+        if (range.memberId !== memberId) throw notOwner(range);
         if (spans[at]?.type === 'renew' && !rules.mayRenew) throw invalidState(RENEW_DISABLED);
       });
       ranges.forEach((range, at) => {
@@ -520,12 +522,10 @@ function canMerge(one: Range, other: Range): boolean {
 }
 
 const RANGE_LIMIT = `The acknowledgements would split the records into over ${MAX_RANGES} ranges.`;
-// Kafka's messages.
-const NOT_IN_WINDOW =
-  'Batch record not found. The request batch offsets are not found in the cache.';
-const PAST_WINDOW = 'Batch record not found. The last offset in request is past acquired records.';
-const NOT_ACQUIRED = 'The batch cannot be acknowledged. The batch is not in the acquired state.';
-const NOT_OWNER = 'Member is not the owner of batch record';
-const RENEW_DISABLED = 'Renewing acquisition locks is not enabled for the group.';
+const RENEW_DISABLED = 'To renew locks, set share.renew.acknowledge.enable=true for the group.';
 
 const invalidState = (message: string) => new ApiError(Errors.INVALID_RECORD_STATE, message);
+const notAcquired = ({ firstOffset }: Range) =>
+  invalidState(`Offset ${firstOffset} is not locked. Its lock may have expired or been released.`);
+const notOwner = ({ firstOffset }: Range) =>
+  invalidState(`Another member holds the lock on offset ${firstOffset}.`);

@@ -48,11 +48,7 @@ describe('topic settings', () => {
       '2',
       'Invalid value 2.0 for configuration min.cleanable.dirty.ratio: Value must be no more than 1',
     ],
-    [
-      'preallocate',
-      'yes',
-      'Invalid value yes for configuration preallocate: Expected value to be either true or false',
-    ],
+    ['preallocate', 'yes', 'Invalid value yes for configuration preallocate: Use true or false'],
     [
       'compression.type',
       'brotli',
@@ -66,17 +62,17 @@ describe('topic settings', () => {
     [
       'cleanup.policy',
       'compact,,delete',
-      "Configuration 'cleanup.policy' values must not be empty.",
+      'cleanup.policy has an empty element: remove the extra comma',
     ],
     [
       'compression.gzip.level',
       '0',
-      'Invalid value 0 for configuration compression.gzip.level: Value must be between 1 and 9 or equal to -1',
+      'Invalid value 0 for configuration compression.gzip.level: Use a level from 1 to 9, or -1 for the default of gzip',
     ],
     [
       'leader.replication.throttled.replicas',
       '1:2,x',
-      "Invalid value [1:2, x] for configuration leader.replication.throttled.replicas: leader.replication.throttled.replicas must be the literal '*' or a list of replicas in the following format: [partitionId]:[brokerId],[partitionId]:[brokerId],...",
+      'Invalid value [1:2, x] for configuration leader.replication.throttled.replicas: Write partition:broker pairs, like 0:1,1:2, or only * for all replicas',
     ],
   ])('%s=%s is rejected with Kafka’s message', (name, value, message) => {
     expect(topic({ [name]: value })).toBe(message);
@@ -100,7 +96,7 @@ describe('topic settings', () => {
 
   test('min.compaction.lag.ms must not exceed max.compaction.lag.ms, including broker defaults', () => {
     const message =
-      'conflict topic config setting min.compaction.lag.ms (10) > max.compaction.lag.ms (5)';
+      'min.compaction.lag.ms is 10, but must not exceed max.compaction.lag.ms, which is 5.';
     expect(topic({ 'min.compaction.lag.ms': '10', 'max.compaction.lag.ms': '5' })).toBe(message);
     expect(
       topic({ 'min.compaction.lag.ms': '10' }, {}, { 'log.cleaner.max.compaction.lag.ms': '5' }),
@@ -109,7 +105,9 @@ describe('topic settings', () => {
 
   test('tiered storage cannot be enabled, and can only be disabled with its data deleted', () => {
     expect(topic({ 'remote.storage.enable': 'true' })).toMatch(/Tiered Storage functionality/);
-    expect(topic({}, { 'remote.storage.enable': 'true' })).toMatch(/It is invalid to disable/);
+    expect(topic({}, { 'remote.storage.enable': 'true' })).toMatch(
+      /also set remote.log.delete.on.disable=true/,
+    );
     expect(
       topic({ 'remote.log.delete.on.disable': 'true' }, { 'remote.storage.enable': 'true' }),
     ).toBeUndefined();
@@ -143,20 +141,20 @@ describe('group settings', () => {
     ],
     [
       { 'streams.assignor.name': 'none' },
-      "streams.assignor.name 'none' is not a registered task assignor. Registered assignors are: [sticky].",
+      "'none' is not a registered task assignor: set streams.assignor.name to one of sticky.",
     ],
     [{ 'share.auto.offset.reset': 'by_duration:PT1H' }, undefined],
     [
       { 'share.auto.offset.reset': 'by_duration:-PT1H' },
-      "Invalid value by_duration:-PT1H for configuration share.auto.offset.reset: Invalid value `by_duration:-PT1H` for configuration share.auto.offset.reset. The value must be either 'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'.",
+      'Invalid value by_duration:-PT1H for configuration share.auto.offset.reset: Use earliest, latest, or by_duration: and an ISO 8601 duration, like by_duration:PT1H',
     ],
     [
       { 'streams.rack.aware.assignment.tags': 'a, a' },
-      'streams.rack.aware.assignment.tags must not contain duplicate tag keys.',
+      'streams.rack.aware.assignment.tags is a, a: list each tag only once.',
     ],
     [
       { 'errors.deadletterqueue.topic.name': '__x' },
-      "errors.deadletterqueue.topic.name: DLQ topic name must not start with '__'",
+      'errors.deadletterqueue.topic.name is __x, but the prefix __ is reserved for internal topics.',
     ],
     [{ nonsense: '1' }, 'Unknown group config name: nonsense'],
   ])('%j returns %s', (overrides, message) => {

@@ -28,6 +28,7 @@ export function identify<Member extends EpochMember>(
 ): Member {
   const member = findMember(group, memberId, instanceId);
   if (member === undefined) {
+    // Kafka's StreamsGroupHeartbeatRequestTest compares the first message.
     throw new ApiError(
       Errors.UNKNOWN_MEMBER_ID,
       instanceId === null
@@ -38,8 +39,8 @@ export function identify<Member extends EpochMember>(
   if (member.memberId !== memberId) {
     throw new ApiError(
       Errors.FENCED_INSTANCE_ID,
-      `Static member ${memberId} with instance id ${instanceId} was fenced by member ` +
-        `${member.memberId}.`,
+      `Member ${member.memberId} has taken over the instance id ${instanceId}. ` +
+        'Give each running client its own group.instance.id.',
     );
   }
   return member;
@@ -58,6 +59,7 @@ export function checkEpoch(
   if (epoch === memberEpoch) return;
   const isOneBehind = epoch < memberEpoch && epoch === previousMemberEpoch;
   if (isOneBehind && ownsOnlyAssigned()) return;
+  // Kafka's StreamsGroupHeartbeatRequestTest compares the whole message.
   throw new ApiError(
     Errors.FENCED_MEMBER_EPOCH,
     `The ${type} group member has a ${epoch > memberEpoch ? 'greater' : 'smaller'} member epoch ` +

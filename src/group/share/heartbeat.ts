@@ -44,7 +44,7 @@ function problemOf(request: ShareHeartbeatRequest): string | undefined {
   if (request.rackId?.trim() === '') return "RackId can't be empty.";
   if (request.memberEpoch < LEAVE_EPOCH) return 'MemberEpoch is invalid.';
   if (request.memberEpoch === JOIN_EPOCH && !request.subscribedTopicNames?.length) {
-    return 'SubscribedTopicNames must be set in first request.';
+    return 'To join, subscribe to at least one topic.';
   }
   return undefined;
 }
@@ -107,7 +107,7 @@ function senderOf(
   }
   const maxSize = settings.get('group.share.max.size');
   if (group.members.size >= maxSize) {
-    const message = `The share group has reached its maximum capacity of ${maxSize} members.`;
+    const message = `The group is full: group.share.max.size is ${maxSize}.`;
     throw new ApiError(Errors.GROUP_MAX_SIZE_REACHED, message);
   }
   const unknown = { rackId: null, clientId: '', clientHost: '', subscribedTopicNames: [] };

@@ -175,7 +175,7 @@ function checkOwnedTasks(update: StreamsGroupUpdate, request: StreamsHeartbeatRe
   for (const { subtopologyId: id, partitions } of lists.flatMap((list) => list ?? [])) {
     const count = taskCounts.get(id);
     if (count === undefined) {
-      const message = `Subtopology ${id} does not exist in the topology.`;
+      const message = `The member reports tasks of the unknown subtopology ${id}.`;
       throw new ApiError(Errors.INVALID_REQUEST, message);
     }
     for (const partition of partitions) {
@@ -183,8 +183,7 @@ function checkOwnedTasks(update: StreamsGroupUpdate, request: StreamsHeartbeatRe
       if ([assigned, revoking].some((tasks) => hasTask(tasks, taskOf(id, partition)))) continue;
       throw new ApiError(
         Errors.INVALID_REQUEST,
-        `Task ${partition} for subtopology ${id} is invalid. ` +
-          `Number of tasks for this subtopology: ${count}`,
+        `Subtopology ${id} has the tasks 0 to ${count - 1}, but the member reports ${partition}.`,
       );
     }
   }
@@ -217,31 +216,28 @@ function statusesOf(update: StreamsGroupUpdate, member: Member, apiVersion: numb
   if (member.topologyEpoch < group.topology.epoch) {
     add(
       'staleTopology',
-      `The member's topology epoch ${member.topologyEpoch} is behind ` +
-        `the group's topology epoch ${group.topology.epoch}.`,
+      `This member runs an outdated topology (epoch ${member.topologyEpoch}). ` +
+        `Deploy the version of the application that has epoch ${group.topology.epoch}.`,
     );
   }
   if (group.assignmentEpoch < group.epoch && soft.job === undefined) {
     const setting = soft.isDelayed ? 'initial rebalance delay' : 'assignment interval';
+    // Kafka's AuthorizerIntegrationTest compares this text.
     add('assignmentDelayed', `Assignment delayed due to the configured ${setting}.`);
   }
   if (layout.problem && !(layout.problem instanceof ApiError)) statuses.push(layout.problem);
   if (soft.shutdownRequester !== undefined) {
     add(
       'shutdownApplication',
-      `Streams group member ${soft.shutdownRequester} encountered a fatal error ` +
-        'and requested a shutdown for the entire application.',
+      `Member ${soft.shutdownRequester} has asked all instances to stop. Its log has the cause.`,
     );
   }
   const missing = update.requiredTags.filter(
     (tag) => !member.clientTags.some(({ key }) => key === tag),
   );
   if (missing.length > 0 && apiVersion >= 1) {
-    add(
-      'missingClientTags',
-      `Missing required client tags for rack-aware standby assignment: [${missing.join(', ')}]. ` +
-        "Configure them via 'client.tag.<tagKey>' in your Streams config.",
-    );
+    const names = missing.map((tag) => `client.tag.${tag}`).join(', ');
+    add('missingClientTags', `Set ${names} in the application: the group requires these tags.`);
   }
   return statuses;
 }

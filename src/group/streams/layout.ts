@@ -64,6 +64,7 @@ export function layoutOf(topology: Topology, existing: PartitionCountOf): Topolo
   const sources = new Set(all.flatMap(({ sourceTopics }) => sourceTopics));
   const missing = [...sources].filter((name) => existing(name) === undefined).sort();
   if (missing.length > 0) {
+    // Kafka's StreamsGroupHeartbeatRequestTest compares this text.
     const detail = `Source topics ${summarizeList(missing, 'additional topics')} are missing.`;
     return notReady(statusOf('missingSourceTopics', detail));
   }
@@ -95,8 +96,9 @@ function withSources(all: readonly Subtopology[], existing: PartitionCountOf): T
   );
   const wanted = repartitionSizes(all, fixed, existing);
   const names = new Set(repartitions.map(({ name }) => name));
-  if ([...names].some((name) => !wanted.has(name))) {
-    throw invalid(`${NO_SIZES}, because a repartition source topic is never used as a sink topic.`);
+  for (const { subtopologyId: id, repartitionSourceTopics } of all) {
+    if (repartitionSourceTopics.every(({ name }) => wanted.has(name))) continue;
+    throw invalid(`Subtopology ${id} reads a repartition topic to which no subtopology writes.`);
   }
   const sizeOf = (name: string): number => existing(name) ?? wanted.get(name) ?? 0;
   for (const group of all.flatMap(copartitionGroupsOf)) {
@@ -109,7 +111,7 @@ function withSources(all: readonly Subtopology[], existing: PartitionCountOf): T
   for (const one of all) {
     const inputs = inputsOf(one);
     if (inputs.length === 0) {
-      throw invalid(`No source topics found for subtopology ${one.subtopologyId}`);
+      throw invalid(`Subtopology ${one.subtopologyId} must read at least one topic.`);
     }
     const count = Math.max(...inputs.map(sizeOf));
     taskCounts.set(one.subtopologyId, count);
@@ -128,11 +130,10 @@ function withSources(all: readonly Subtopology[], existing: PartitionCountOf): T
     missingTopics.map(({ name }) => name),
     'additional topics',
   );
+  // Kafka's AuthorizerIntegrationTest compares this text.
   const status = statusOf('missingInternalTopics', `Internal topics are missing: ${listed}`);
   return { ...notReady(status), missingTopics };
 }
-
-const NO_SIZES = 'Failed to compute number of partitions for all repartition topics';
 
 /**
  * A repartition topic gets the size of the largest input of the subtopology that writes to it.
@@ -173,8 +174,12 @@ function repartitionSizes(
     const next = steps.indexOf('due', at);
     at = next >= 0 ? next : steps.indexOf('due');
   }
-  if (all.every((one) => one.repartitionSinkTopics.every((name) => sizes.has(name)))) return sizes;
-  throw invalid(`${NO_SIZES}. There may be loops in the topology that cannot be resolved.`);
+  const stuck = all.find((one) => one.repartitionSinkTopics.some((name) => !sizes.has(name)));
+  if (stuck === undefined) return sizes;
+  throw invalid(
+    `No input of subtopology ${stuck.subtopologyId} has a known partition count, so its ` +
+      'repartition topics get none. Check the topology for a cycle.',
+  );
 }
 
 /**
@@ -202,15 +207,13 @@ function commonSize(
   if (deciding.some((name) => sizeOf(name) !== size)) {
     const names = [...new Set(sources.length > 0 ? sources : group)].sort().slice(0, 100);
     const sizes = names.map((name) => `${name}=${sizeOf(name)}`).join(', ');
-    throw new PartitionCountMismatch(
-      `Following topics do not have the same number of partitions: [{${sizes}}]`,
-    );
+    throw new PartitionCountMismatch(`Joined topics need equal partition counts, not ${sizes}.`);
   }
   const other = withFixedSize.find((name) => sizeOf(name) !== size);
   if (other === undefined) return size;
   throw new PartitionCountMismatch(
-    `Number of partitions [${sizeOf(other)}] of repartition topic [${other}] ` +
-      `doesn't match number of partitions [${size}] of the source topic.`,
+    `The topology gives the repartition topic ${other} ${sizeOf(other)} partitions, but it ` +
+      `needs ${size}, like the source topics with which it is joined.`,
   );
 }
 
@@ -230,8 +233,8 @@ function missingOf(
       missing.set(name, { name, partitions, replicationFactor, topicConfigs });
     else if (found !== partitions) {
       throw new PartitionCountMismatch(
-        `Existing topic ${name} has different number of partitions: ` +
-          `expected ${partitions}, found ${found}`,
+        `The internal topic ${name} has ${found} partitions, but the topology needs ` +
+          `${partitions}. Reset the application, or use another application.id.`,
       );
     }
   }

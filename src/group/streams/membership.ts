@@ -28,8 +28,7 @@ export function admit(
     ) {
       throw new ApiError(
         Errors.UNRELEASED_INSTANCE_ID,
-        `Static member ${memberId} with instance id ${instanceId} cannot join the group because ` +
-          `the instance id is owned by ${predecessor.memberId} member.`,
+        `The instance id ${instanceId} still belongs to member ${predecessor.memberId}.`,
       );
     }
     const store = { memberRecord, assignmentRecord, erase: (id: string) => erase(update, id) };
@@ -39,7 +38,7 @@ export function admit(
   if (known === undefined && group.members.size >= maxSize) {
     throw new ApiError(
       Errors.GROUP_MAX_SIZE_REACHED,
-      `The streams group has reached its maximum capacity of ${maxSize} members.`,
+      `The group is full: group.streams.max.size is ${maxSize}.`,
     );
   }
   // The first assignment waits for more members, because moving a task means moving its state.

@@ -80,29 +80,28 @@ export function checkHeartbeat(request: StreamsHeartbeatRequest): void {
 function problemOf(request: StreamsHeartbeatRequest): string | undefined {
   const { memberEpoch, topology } = request;
   if (topology?.subtopologies.some(({ sourceTopicRegex }) => sourceTopicRegex.length > 0)) {
-    return 'Regular expressions for source topics are not supported yet.';
+    return 'A streams group cannot read a pattern: list the topics, or use group.protocol=classic.';
   }
   for (const field of ['memberId', 'groupId', 'instanceId', 'rackId'] as const) {
+    // Kafka's StreamsGroupHeartbeatRequestTest compares this text.
     if (request[field]?.trim() === '') return `${capitalized(field)} can't be empty.`;
   }
-  if (memberEpoch < LEAVE_STATIC_MEMBER_EPOCH) {
-    return `MemberEpoch is ${memberEpoch}, but must be greater than or equal to -2.`;
-  }
+  if (memberEpoch < LEAVE_STATIC_MEMBER_EPOCH) return `${memberEpoch} is not a member epoch.`;
   if (memberEpoch === LEAVE_STATIC_MEMBER_EPOCH && request.instanceId === null)
-    return "InstanceId can't be null.";
+    return 'Only a static member can leave temporarily.';
   const lists = ['activeTasks', 'standbyTasks', 'warmupTasks'] as const;
   if (memberEpoch !== JOIN_EPOCH) {
     if (new Set(lists.map((field) => request[field] === null)).size > 1) {
-      return 'If one task-type is non-null, all must be non-null.';
+      return 'Send the active, standby and warm-up tasks together, or none of these lists.';
     }
-    return topology === null ? undefined : 'Topology can only be provided when (re-)joining.';
+    return topology === null
+      ? undefined
+      : `Send the topology with member epoch 0, not ${memberEpoch}.`;
   }
-  if (request.rebalanceTimeoutMs === UNCHANGED_TIMEOUT) {
-    return 'RebalanceTimeoutMs must be provided in first request.';
-  }
+  if (request.rebalanceTimeoutMs === UNCHANGED_TIMEOUT) return 'To join, send a rebalance timeout.';
   const filled = lists.find((field) => request[field]?.length !== 0);
-  if (filled !== undefined) return `${capitalized(filled)} must be empty when (re-)joining.`;
-  return topology === null ? 'Topology must be non-null when (re-)joining.' : undefined;
+  if (filled !== undefined) return `To join, send an empty list of ${capitalized(filled)}.`;
+  return topology === null ? 'To join, send the topology.' : undefined;
 }
 
 const capitalized = (name: string): string => name.charAt(0).toUpperCase() + name.slice(1);
@@ -117,10 +116,8 @@ function topologyErrorOf({ epoch, subtopologies }: TopologyValue): string | unde
     ids.add(id);
     const changelog = one.stateChangelogTopics.find(({ partitions }) => partitions !== 0);
     if (changelog !== undefined) {
-      return (
-        `Changelog topic ${changelog.name} must have an undefined partition count, ` +
-        `but it is set to ${changelog.partitions}.`
-      );
+      const { name, partitions } = changelog;
+      return `The changelog ${name} gets a partition per task: ask for 0, not ${partitions}.`;
     }
     const negative = one.repartitionSourceTopics.find(({ partitions }) => partitions < 0);
     if (negative !== undefined) return `Topic ${negative.name} has a negative partition count.`;

@@ -61,7 +61,7 @@ class PlainServer implements SaslServer {
     const tokens = Buffer.from(message).toString().split('\0', 4);
     const [authorizationId, user = '', password = ''] = tokens;
     if (tokens.length !== 3) {
-      const text = `Invalid SASL/PLAIN response: expected 3 tokens, got ${tokens.length}`;
+      const text = 'Authentication failed: PLAIN needs exactly three fields, separated by NUL';
       throw new SaslError('the message is malformed', {
         fix: 'check how the client is configured for PLAIN',
         clientMessage: text,
@@ -94,7 +94,7 @@ class PlainServer implements SaslServer {
     if (authorizationId !== '' && authorizationId !== user) {
       throw failure(
         'the authorization id differs from the user name',
-        'Client requested an authorization id that is different from username',
+        'omit the authorization id, or set it to the user name',
         'remove the authorization id in the client',
       );
     }

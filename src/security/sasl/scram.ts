@@ -102,8 +102,7 @@ class ScramServer implements SaslServer {
         user,
         fix: 'remove the authorization id in the client',
         clientMessage:
-          'Authentication failed: Client requested an authorization id that is different from ' +
-          'username',
+          'Authentication failed: omit the authorization id, or set it to the user name',
       });
     }
     const { salt, iterations } = claim.credential;

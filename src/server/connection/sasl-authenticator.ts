@@ -129,7 +129,7 @@ export class SaslAuthenticator {
 
   /** Rejects a request that `allows` does not allow. */
   reject(api: AnyApi, request: unknown, context: Context): Promise<unknown> {
-    const text = `Unexpected Kafka request of type ${api.name} during SASL authentication.`;
+    const text = `Finish the SASL authentication before you send ${api.name}.`;
     const { ILLEGAL_SASL_STATE } = Errors;
     const response = api.errorResponse(request, ILLEGAL_SASL_STATE, context.apiVersion, text);
     const reason = `the client sent ${api.name} instead of SaslAuthenticate`;
@@ -185,6 +185,7 @@ export class SaslAuthenticator {
     } catch (error) {
       if (!(error instanceof SaslError)) throw error;
       const event = previous === undefined ? 'authentication' : 're-authentication';
+      // Programs such as the tests of Qubership Integration Platform search for this sentence.
       const errorMessage =
         error.clientMessage ??
         `Authentication failed during ${event} due to invalid credentials with SASL mechanism ` +
@@ -210,8 +211,8 @@ export class SaslAuthenticator {
         isUserKnown: true,
         fix: 'open a new connection for another user',
         clientMessage:
-          'Cannot change principals during re-authentication from ' +
-          `${previous.type}.${previous.name}: ${principal.type}.${principal.name}`,
+          `This connection belongs to ${formatPrincipal(previous)}. ` +
+          `Open a new one to authenticate as ${formatPrincipal(principal)}.`,
       });
     }
     const maxReauthMs = this.#listener.maxReauthMs(mechanism);

@@ -76,14 +76,9 @@ const STORED = { isStored: true } as const;
 const NO_SUMMARY = { stateEpoch: 0, leaderEpoch: 0, startOffset: -1, deliveryCompleteCount: -1 };
 
 const error = (errorCode: ErrorCode, errorMessage: string) => ({ errorCode, errorMessage });
-const FENCED_LEADER = error(
-  Errors.FENCED_LEADER_EPOCH,
-  'The leader epoch in the request is older than the epoch on the broker.',
-);
-const FENCED_STATE = error(
-  Errors.FENCED_STATE_EPOCH,
-  'The coordinator rejected the request because the state epoch did not match.',
-);
+const fenced = (errorCode: ErrorCode, epoch: number, stored: number) =>
+  error(errorCode, `Epoch ${epoch} is outdated: the share partition is already at ${stored}.`);
+// Admin tools such as Klaw search for this sentence.
 const UNKNOWN_PARTITION = error(
   Errors.UNKNOWN_TOPIC_OR_PARTITION,
   'This server does not host this topic-partition.',
@@ -94,11 +89,10 @@ const TOO_MANY_BATCHES = error(
 );
 const negative = (field: string) =>
   error(Errors.INVALID_REQUEST, `The ${field} cannot be a negative number.`);
-const uninitialized = (operation: string) =>
-  error(
-    Errors.INVALID_REQUEST,
-    `${operation} operation on uninitialized share partition not allowed.`,
-  );
+const UNINITIALIZED = error(
+  Errors.INVALID_REQUEST,
+  'The share partition has no state yet: send InitializeShareGroupState first.',
+);
 
 export function shareMachine(
   settings: Settings,
@@ -133,7 +127,9 @@ export class ShareCoordinator implements Decider<ShareRecord, never, ShareEnv> {
     initialize: (key, { stateEpoch, startOffset }, { image, wallMs }) => {
       if (stateEpoch < 0) return negative('state epoch');
       const old = this.state.get(key)?.value;
-      if (old !== undefined && old.stateEpoch > stateEpoch) return FENCED_STATE;
+      if (old !== undefined && old.stateEpoch > stateEpoch) {
+        return fenced(Errors.FENCED_STATE_EPOCH, stateEpoch, old.stateEpoch);
+      }
       if (!exists(key, image)) return UNKNOWN_PARTITION;
       const record = nextSnapshot(key, wallMs, {
         snapshotEpoch: old?.snapshotEpoch ?? -1,
@@ -150,8 +146,10 @@ export class ShareCoordinator implements Decider<ShareRecord, never, ShareEnv> {
     read: (key, { leaderEpoch }, env) => {
       if (leaderEpoch < 0) return negative('leader epoch');
       const stored = this.state.get(key);
-      if (stored === undefined) return uninitialized('Read');
-      if (stored.highestLeaderEpoch > leaderEpoch) return FENCED_LEADER;
+      if (stored === undefined) return UNINITIALIZED;
+      if (stored.highestLeaderEpoch > leaderEpoch) {
+        return fenced(Errors.FENCED_LEADER_EPOCH, leaderEpoch, stored.highestLeaderEpoch);
+      }
       if (!exists(key, env.image)) return UNKNOWN_PARTITION;
       const { value } = stored;
       const { stateEpoch, startOffset, stateBatches } = value;
@@ -165,10 +163,14 @@ export class ShareCoordinator implements Decider<ShareRecord, never, ShareEnv> {
       if (change.leaderEpoch < 0) return negative('leader epoch');
       if (change.stateEpoch < 0) return negative('state epoch');
       const stored = this.state.get(key);
-      if (stored === undefined) return uninitialized('Write');
+      if (stored === undefined) return UNINITIALIZED;
       const { value } = stored;
-      if (stored.highestLeaderEpoch > change.leaderEpoch) return FENCED_LEADER;
-      if (value.stateEpoch > change.stateEpoch) return FENCED_STATE;
+      if (stored.highestLeaderEpoch > change.leaderEpoch) {
+        return fenced(Errors.FENCED_LEADER_EPOCH, change.leaderEpoch, stored.highestLeaderEpoch);
+      }
+      if (value.stateEpoch > change.stateEpoch) {
+        return fenced(Errors.FENCED_STATE_EPOCH, change.stateEpoch, value.stateEpoch);
+      }
       if (!exists(key, env.image)) return UNKNOWN_PARTITION;
       if (change.stateBatches.length > MAX_STATE_BATCHES) return TOO_MANY_BATCHES;
       const { startOffset, deliveryCompleteCount } = furthest(value, change);

@@ -43,20 +43,17 @@ describe('the layout of a topology', () => {
   });
 
   test.each([
-    ['a2,b5,&', '2 Following topics do not have the same number of partitions: [{a2=2, b5=5}]'],
-    [
-      'a2,>r,>u|<r:3,<u:4,&',
-      '2 Following topics do not have the same number of partitions: [{r=3, u=4}]',
-    ],
-    ['a2,<r:3,&', "2 Number of partitions [3] of repartition topic [r] doesn't match number of"],
+    ['a2,b5,&', '2 Joined topics need equal partition counts, not a2=2, b5=5.'],
+    ['a2,>r,>u|<r:3,<u:4,&', '2 Joined topics need equal partition counts, not r=3, u=4.'],
+    ['a2,<r:3,&', '2 The topology gives the repartition topic r 3 partitions, but it needs 2'],
     ['a2,b5,&|missing', '1 Source topics missing are missing.'],
     ['z,x|y,x', '1 Source topics x, y, z are missing.'],
-    ['b5,a2,<r:3,&', 'partitions: [{a2=2, b5=5}]'],
-    ['a2,>v|<r:3,<u:4,<v,&', 'partitions: [{r=3, u=4, v=2}]'],
-    ['a2,>r|<r,<u', 'is never used as a sink topic'],
-    ['a2,>r|<u,>r,>u', 'There may be loops'],
+    ['b5,a2,<r:3,&', 'not a2=2, b5=5.'],
+    ['a2,>v|<r:3,<u:4,<v,&', 'not r=3, u=4, v=2.'],
+    ['a2,>r|<r,<u', 'Subtopology 1 reads a repartition topic to which no subtopology writes'],
+    ['a2,>r|<u,>r,>u', 'No input of subtopology 1 has a known partition count'],
     ['a25000|b1', '2 The tasks would read 25001 partitions'],
-    ['a2|+s', 'STREAMS_INVALID_TOPOLOGY No source topics found for subtopology 1'],
+    ['a2|+s', 'STREAMS_INVALID_TOPOLOGY Subtopology 1 must read at least one topic.'],
     ['<r:2147483647', '2 The tasks would read 2147483647 partitions; the limit is 25000.'],
     ['a20000,b1', '2 The tasks would read 40000 partitions'],
   ])('of %s has a problem', (text, problem) => {
@@ -66,7 +63,7 @@ describe('the layout of a topology', () => {
   test('needs internal topics of the right size', () => {
     expect(outcomeOf('a2,>r|<r,+s', { r: 2, s: 2 })).toBe('tasks 2,2');
     expect(outcomeOf('a2,>r|<r,+s', { r: 3 })).toMatch(
-      /^2 Existing topic r .* expected 2, found 3/,
+      /^2 The internal topic r has 3 partitions, but the topology needs 2/,
     );
   });
 
@@ -84,7 +81,7 @@ describe('the layout of a topology', () => {
   test('is found for the longest chain, and rejected for the longest loop', () => {
     const chain = Array.from({ length: 1999 }, (_, at) => `<r${at + 1},>r${at}`).join('|');
     expect(outcomeOf(`${chain}|a2,>r1999`).match(/:2\b/g)).toHaveLength(1999);
-    expect(outcomeOf(`${chain}|<r0,>r1999`)).toContain('There may be loops');
+    expect(outcomeOf(`${chain}|<r0,>r1999`)).toContain('Check the topology for a cycle');
   });
 });
 
@@ -113,17 +110,17 @@ describe('a heartbeat is rejected', () => {
     ["GroupId can't be empty.", { groupId: '' }],
     ["InstanceId can't be empty.", { instanceId: '' }],
     ["RackId can't be empty.", { rackId: '' }],
-    ['MemberEpoch is -3', { ...later, memberEpoch: -3 }],
-    ["InstanceId can't be null.", { ...later, memberEpoch: -2 }],
-    ['RebalanceTimeoutMs must be provided', { rebalanceTimeoutMs: -1 }],
-    ['ActiveTasks must be empty', { activeTasks: [task] }],
-    ['WarmupTasks must be empty', { warmupTasks: null }],
-    ['Topology must be non-null', { topology: null }],
-    ['Topology can only be provided', { memberEpoch: 2 }],
-    ['If one task-type is non-null', { ...later, standbyTasks: null }],
-    ['Regular expressions', changed({ sourceTopicRegex: ['.*'] })],
+    ['-3 is not a member epoch', { ...later, memberEpoch: -3 }],
+    ['Only a static member can leave', { ...later, memberEpoch: -2 }],
+    ['To join, send a rebalance timeout', { rebalanceTimeoutMs: -1 }],
+    ['To join, send an empty list of ActiveTasks', { activeTasks: [task] }],
+    ['To join, send an empty list of WarmupTasks', { warmupTasks: null }],
+    ['To join, send the topology', { topology: null }],
+    ['Send the topology with member epoch 0, not 2', { memberEpoch: 2 }],
+    ['Send the active, standby and warm-up tasks together', { ...later, standbyTasks: null }],
+    ['A streams group cannot read a pattern', changed({ sourceTopicRegex: ['.*'] })],
     ['There are 25001 tasks', { ...later, activeTasks: many(25_001, task) }],
-    ['StandbyTasks must be empty', { standbyTasks: [task] }],
+    ['To join, send an empty list of StandbyTasks', { standbyTasks: [task] }],
     [
       'There are 25001 tasks',
       {
@@ -145,7 +142,7 @@ describe('a heartbeat is rejected', () => {
   const otherTopics = { repartitionSinkTopics: ['r'], stateChangelogTopics: [changelog] };
   const twice = [...topologyOf('t').subtopologies, ...topologyOf('u').subtopologies];
   test.each<[string, Partial<StreamsHeartbeatRequest>]>([
-    ['Changelog topic s must have an undefined', { topology: topologyOf('t,+s:2') }],
+    ['The changelog s gets a partition per task', { topology: topologyOf('t,+s:2') }],
     ['Topic r has a negative', { topology: topologyOf('<r:-1') }],
     ['The epoch of the topology is negative', { topology: topologyOf('t', -1) }],
     ['Two subtopologies have the id 0', { topology: { epoch: 0, subtopologies: twice } }],

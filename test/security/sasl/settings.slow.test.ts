@@ -298,7 +298,9 @@ describe('a dynamic change', () => {
     ['plain.sasl.jaas.config', `${PLAIN_MODULE};`],
   ])('of %s is refused with the prefix of an open listener', async (name, value) => {
     const node = await start({});
-    expect(await node.alter(LISTENER + name, value)).toMatch('for existing listener');
+    expect(await node.alter(LISTENER + name, value)).toMatch(
+      `${name} cannot change on an open listener`,
+    );
   });
 });
 

@@ -78,7 +78,7 @@ test.each([
 
 test('other settings of an open listener cannot change', async () => {
   expect(await alter({ 'listener.name.ssl.ssl.client.auth': 'required' })).toMatch(
-    /cannot be updated dynamically for existing listener ListenerName\(SSL\)/,
+    'listener.name.ssl.ssl.client.auth cannot change on an open listener',
   );
 });
 

@@ -334,8 +334,8 @@ test('DescribeAcls returns the ACLs that match the filter, sorted and by resourc
 });
 
 test.each([
-  ['__consumer_offsets', 'Use of Kafka internal topics __consumer_offsets in a Kafka Streams'],
-  ['topic-open,>a b', 'Topic names a b are not valid topic names.'],
+  ['__consumer_offsets', 'Remove __consumer_offsets from the topology'],
+  ['topic-open,>a b', 'The topology has invalid topic names: a b.'],
 ])('not even a super user may use the topology %s', async (topology, message) => {
   expect(await clients.admin.ask(apis.StreamsGroupHeartbeat, streamsJoin(topology))).toMatchObject({
     errorCode: Errors.STREAMS_INVALID_TOPOLOGY,

@@ -191,9 +191,11 @@ describe('Metadata', () => {
       { name: null, topicId: uuid(5), partitions: [] },
     ]);
     expect(errorName(topics[1]?.errorCode ?? 0)).toBe('UNKNOWN_TOPIC_ID');
-    await expect(metadata(node, ids, 11)).rejects.toThrow(/can not be null for version 11/);
+    await expect(metadata(node, ids, 11)).rejects.toThrow(
+      /version 11 needs the name of each topic/,
+    );
     const both = [{ name: 't', topicId: id }];
-    await expect(metadata(node, both, 10)).rejects.toThrow(/not supported in requests for version/);
+    await expect(metadata(node, both, 10)).rejects.toThrow(/needs Metadata version 12, not 10/);
   });
 
   test('a partition without a leader has an error code and lists its offline replicas', async () => {
@@ -316,8 +318,8 @@ describe('DescribeTopicPartitions', () => {
 });
 
 test.each([
-  [{ topicName: 'other', partitionIndex: 0 }, 'should contain the cursor topic'],
-  [{ topicName: 't', partitionIndex: -1 }, 'cursor partition must be valid'],
+  [{ topicName: 'other', partitionIndex: 0 }, 'other, which is not one of the requested'],
+  [{ topicName: 't', partitionIndex: -1 }, 'points to partition -1'],
 ])('DescribeTopicPartitions rejects the cursor %j', async (cursor, message) => {
   const response = new Node().ask(DescribeTopicPartitions, { topics: [{ name: 't' }], cursor });
   await expect(response).rejects.toThrow(message);
@@ -466,17 +468,17 @@ describe('IncrementalAlterConfigs for brokers', () => {
     [
       '',
       ['ssl.keystore.location', 0, '/x'],
-      'INVALID_REQUEST These security configs can be dynamically updated only per-listener using the listener prefix: [ssl.keystore.location]',
+      'INVALID_REQUEST Set [ssl.keystore.location] for one listener, with the prefix listener.name.<listener>.',
     ],
     [
       '2',
       ['log.cleaner.threads', 0, '2'],
-      'INVALID_REQUEST Unexpected broker id, expected 1, but received 2',
+      'INVALID_REQUEST This is broker 1: send the change to broker 2.',
     ],
     [
       'x',
       ['log.cleaner.threads', 0, '2'],
-      'INVALID_REQUEST Node id must be an integer, but it is: x',
+      "INVALID_REQUEST 'x' is not a node id: use a number, or '' for all brokers.",
     ],
     [
       '1',
@@ -491,7 +493,7 @@ describe('IncrementalAlterConfigs for brokers', () => {
     [
       '1',
       ['log.cleaner.threads', 2, '2'],
-      'INVALID_CONFIG Config value append is not allowed for config key: log.cleaner.threads',
+      'INVALID_CONFIG APPEND works only on lists, and log.cleaner.threads is not one: use SET.',
     ],
     ['1', ['never.heard.of', 2, 'x'], 'INVALID_CONFIG Unknown config name: never.heard.of'],
     ['1', ['log.cleaner.threads', 7, 'x'], 'INVALID_REQUEST Unknown operations type 7'],

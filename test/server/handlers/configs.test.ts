@@ -147,8 +147,7 @@ describe('dynamic settings of brokers', () => {
       'a general security setting',
       '1',
       ['ssl.keystore.location', SET, '/x'],
-      'INVALID_REQUEST These security configs can be dynamically updated only per-listener using ' +
-        'the listener prefix: [ssl.keystore.location]',
+      'INVALID_REQUEST Set [ssl.keystore.location] for one listener, with the prefix listener.name.<listener>.',
     ],
     [
       'a security setting of a listener',
@@ -160,8 +159,8 @@ describe('dynamic settings of brokers', () => {
       'a security setting of a listener for all brokers',
       '',
       ['listener.name.plaintext.ssl.keystore.location', SET, '/x'],
-      'INVALID_REQUEST Cannot update these configs at default cluster level, broker id must be ' +
-        'specified: [listener.name.plaintext.ssl.keystore.location]',
+      'INVALID_REQUEST [listener.name.plaintext.ssl.keystore.location] cannot be a default for ' +
+        'all brokers: name one broker by its id.',
     ],
     ['a limit of a listener', '', ['listener.name.plaintext.max.connections', SET, '9'], 'NONE'],
     [
@@ -174,15 +173,13 @@ describe('dynamic settings of brokers', () => {
       'more than twice as many threads',
       '1',
       ['num.io.threads', SET, '17'],
-      'INVALID_REQUEST Dynamic thread count update validation failed for num.io.threads=17, value ' +
-        'should not be greater than double the current value 8',
+      'INVALID_REQUEST num.io.threads cannot go from 8 to 17 in one step: choose 4 to 16.',
     ],
     [
       'a directory that the broker does not have',
       '1',
       ['cordoned.log.dirs', SET, '/nowhere'],
-      'INVALID_REQUEST All entries in cordoned.log.dirs must be present in log.dirs or log.dir. ' +
-        'Missing entries : /nowhere',
+      'INVALID_REQUEST cordoned.log.dirs contains /nowhere: list only directories of log.dirs.',
     ],
     ['an unset value', '1', ['log.dirs', DELETE, null], 'NONE'],
   ])('%s (%j): %j', async (_what, name, change, response) => {
@@ -193,14 +190,14 @@ describe('dynamic settings of brokers', () => {
     const node = await WholeNode.start();
     const set = (resourceName: string, name: string, value: string) =>
       alter(node, BROKER, resourceName, [name, SET, value]);
-    expect(await set('1', 'num.io.threads', '3')).toMatch('at least half the current value 8');
+    expect(await set('1', 'num.io.threads', '3')).toMatch('from 8 to 3 in one step');
     expect(await set('1', 'num.io.threads', '16')).toBe('NONE');
     expect(await set('1', 'num.io.threads', '32')).toBe('NONE');
-    expect(await alter(node, BROKER, '1', ['num.io.threads', DELETE, null])).toMatch('value 32');
+    expect(await alter(node, BROKER, '1', ['num.io.threads', DELETE, null])).toMatch('from 32');
     // The setting of the broker hides the one for all brokers.
     expect(await set('', 'num.io.threads', '2')).toBe('NONE');
     expect(await set('1', 'max.connections', '0')).toMatch('Invalid max.connections 0');
-    expect(await set('1', 'max.connections.per.ip', '0')).toMatch('can be set to zero only if');
+    expect(await set('1', 'max.connections.per.ip', '0')).toMatch('would lock out all clients');
     expect(await set('1', 'max.connections.per.ip.overrides', '10.0.0.9:5')).toBe('NONE');
     expect(await set('1', 'max.connections.per.ip', '0')).toBe('NONE');
   });
@@ -251,26 +248,25 @@ describe('broker loggers', () => {
     expect(isLogged()).toBe(false);
   });
 
-  // The messages are those of Apache Kafka 4.4.
+  // The error codes are those of Apache Kafka 4.4.
   test.each<[string, Change, string]>([
     ['1', ['nothing', 0, 'INFO'], 'INVALID_CONFIG Logger nothing does not exist!'],
     [
       '1',
       ['root', 0, 'info'],
-      'INVALID_CONFIG Cannot set the log level of root to info as it is not a supported log level. ' +
-        'Valid log levels are DEBUG, ERROR, FATAL, INFO, TRACE, WARN',
+      'INVALID_CONFIG info is not a log level: set root to one of DEBUG, ERROR, FATAL, INFO, TRACE, WARN.',
     ],
     [
       '1',
       ['root', 1, null],
-      'INVALID_REQUEST Removing the log level of the root logger is not allowed',
+      'INVALID_REQUEST The root logger always needs a level: use SET instead of DELETE.',
     ],
     [
       '1',
       ['root', 2, 'INFO'],
-      'INVALID_REQUEST APPEND operation is not allowed for the BROKER_LOGGER resource',
+      'INVALID_REQUEST A log level is not a list: use SET instead of APPEND.',
     ],
-    ['2', ['root', 0, 'INFO'], 'INVALID_REQUEST Unexpected node id. Expected 1, but received 2'],
+    ['2', ['root', 0, 'INFO'], 'INVALID_REQUEST This is node 1: send the change to node 2.'],
   ])('node %s rejects %j', async (name, change, response) => {
     expect(await alter(await WholeNode.start(), BROKER_LOGGER, name, change)).toBe(response);
   });

@@ -216,10 +216,10 @@ describe.each([apis.AlterConfigs, apis.IncrementalAlterConfigs])('$name', (api) 
       const services = { nodeId: 1, image: () => image, controller: { handleLocally } };
       return (await ask(api, listener, { resources }, services)).responses[0]?.errorMessage;
     };
-    expect(await alter('broker', 'num.io.threads', '99')).toMatch('Unexpected broker id');
+    expect(await alter('broker', 'num.io.threads', '99')).toMatch('This is broker 1');
     expect(await alter('controller', 'num.io.threads', '99')).toBe('stored');
     expect(await alter('controller', 'listener.name.plaintext.ssl.client.auth', 'none')).toMatch(
-      'for existing listener ListenerName(PLAINTEXT)',
+      'cannot change on an open listener',
     );
   });
 });

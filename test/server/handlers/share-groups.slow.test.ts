@@ -62,7 +62,7 @@ test('a faulty heartbeat gets the error of Kafka, and creates no group', async (
     [{ groupId: ' ' }, "GroupId can't be empty."],
     [{ rackId: '' }, "RackId can't be empty."],
     [{ memberEpoch: -2 }, 'MemberEpoch is invalid.'],
-    [{ subscribedTopicNames: [] }, 'SubscribedTopicNames must be set in first request.'],
+    [{ subscribedTopicNames: [] }, 'To join, subscribe to at least one topic.'],
   ] as const) {
     const response = await group.node.ask(ShareGroupHeartbeat, 1, { ...join, ...change });
     expect(response).toMatchObject({ errorCode: Errors.INVALID_REQUEST, errorMessage });

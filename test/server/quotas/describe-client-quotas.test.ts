@@ -88,9 +88,9 @@ test('a filter finds entities by name, default or type, and if it is strict only
 test.each<[readonly Component[], string, string]>([
   [[['', ANY, null]], 'INVALID_REQUEST', 'Invalid empty entity type.'],
   [[['team', ANY, null]], 'UNSUPPORTED_VERSION', 'Unsupported entity type team'],
-  [[['user', EXACT, null]], 'INVALID_REQUEST', 'MATCH_TYPE_EXACT, but set match string to null'],
-  [[['user', DEFAULT, 'a']], 'INVALID_REQUEST', 'MATCH_TYPE_DEFAULT, but also specified a match'],
-  [[['user', ANY, 'a']], 'INVALID_REQUEST', 'MATCH_TYPE_SPECIFIED, but also specified a match'],
+  [[['user', EXACT, null]], 'INVALID_REQUEST', 'MATCH_TYPE_EXACT needs the name of an entity'],
+  [[['user', DEFAULT, 'a']], 'INVALID_REQUEST', 'MATCH_TYPE_DEFAULT takes no name'],
+  [[['user', ANY, 'a']], 'INVALID_REQUEST', 'MATCH_TYPE_SPECIFIED takes no name'],
   [[['user', 3, null]], 'INVALID_REQUEST', 'Unknown match type 3'],
   [
     [
@@ -98,7 +98,7 @@ test.each<[readonly Component[], string, string]>([
       ['user', ANY, null],
     ],
     'INVALID_REQUEST',
-    'Entity type user cannot appear more than once in the filter.',
+    'The filter has two components of type user: keep one.',
   ],
   [
     [
@@ -106,7 +106,7 @@ test.each<[readonly Component[], string, string]>([
       ['user', ANY, null],
     ],
     'INVALID_REQUEST',
-    'IP filter component should not be used with user or clientId filter component.',
+    'Invalid entity filter component combination: ask for ip quotas in a separate request.',
   ],
 ])('the filter %j is rejected', async (components, error, message) => {
   const { describe } = await setUp();

@@ -165,7 +165,7 @@ describe('the settings of a group', () => {
     await a.sendAcknowledge([['accept', 2, 2]]);
     expect(a.client.response(ShareAcknowledge, 2)).toMatchObject({
       acquisitionLockTimeoutMs: 15_000,
-      responses: [{ partitions: [{ errorMessage: expect.stringContaining('acquired state') }] }],
+      responses: [{ partitions: [{ errorMessage: expect.stringContaining('2 is not locked') }] }],
     });
     await advance(15_000);
     expect(deliveries.lockTimeouts).toBe(3);
@@ -250,7 +250,10 @@ describe('a fetch', () => {
     await a.fetch();
     await a.send({ maxRecords: 0 }, ['accept', 0, 2]);
     expect(a.response.responses[0]?.partitions).toMatchObject([
-      { errorCode: Errors.NONE, acknowledgeErrorMessage: expect.stringContaining('past acquired') },
+      {
+        errorCode: Errors.NONE,
+        acknowledgeErrorMessage: expect.stringContaining('2 is not in flight'),
+      },
     ]);
     node.intercept(WriteShareGroupState, rejectWith(Errors.FENCED_LEADER_EPOCH));
     await a.send({ maxRecords: 0 }, ['accept', 0, 1]);

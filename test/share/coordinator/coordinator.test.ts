@@ -248,15 +248,15 @@ describe('errors', () => {
 
   const { INVALID_REQUEST: INVALID, FENCED_STATE_EPOCH, UNKNOWN_TOPIC_OR_PARTITION } = Errors;
   test.each<[Operation, object, object, number, string]>([
-    ['write', { stateEpoch: 0 }, {}, FENCED_STATE_EPOCH, 'state epoch did not match'],
-    ['initialize', { stateEpoch: 0 }, {}, FENCED_STATE_EPOCH, 'state epoch did not match'],
+    ['write', { stateEpoch: 0 }, {}, FENCED_STATE_EPOCH, 'Epoch 0 is outdated'],
+    ['initialize', { stateEpoch: 0 }, {}, FENCED_STATE_EPOCH, 'Epoch 0 is outdated'],
     ['initialize', { stateEpoch: -1 }, {}, INVALID, 'The state epoch cannot be a negative'],
     ['write', { stateEpoch: -1 }, {}, INVALID, 'The state epoch cannot be a negative'],
     ['write', { leaderEpoch: -1 }, {}, INVALID, 'The leader epoch cannot be a negative'],
     ['read', { leaderEpoch: -1 }, {}, INVALID, 'The leader epoch cannot be a negative'],
     ['delete', {}, { partition: -1 }, INVALID, 'The partition id cannot be a negative'],
-    ['read', {}, { partition: 2 }, INVALID, 'Read operation on uninitialized'],
-    ['write', {}, { partition: 1 }, INVALID, 'Write operation on uninitialized'],
+    ['read', {}, { partition: 2 }, INVALID, 'has no state yet'],
+    ['write', {}, { partition: 1 }, INVALID, 'has no state yet'],
     ['initialize', {}, { partition: 2 }, UNKNOWN_TOPIC_OR_PARTITION, 'does not host'],
     ['delete', {}, { partition: 2 }, UNKNOWN_TOPIC_OR_PARTITION, 'does not host'],
     ['readSummary', {}, { partition: 2 }, UNKNOWN_TOPIC_OR_PARTITION, 'does not host'],

@@ -139,9 +139,9 @@
   B: epoch 2, gets t:0+1+2+3
   g is Stable 2/2 [B@2 t:0+1+2+3]
 > A pings epoch=2
-  A: FENCED_INSTANCE_ID: Static member A with instance id a was fenced by member B.
+  A: FENCED_INSTANCE_ID: Member B has taken over the instance id a. Give each running client its own group.instance.id.
 > A exits
-  A: FENCED_INSTANCE_ID: Static member A with instance id a was fenced by member B.
+  A: FENCED_INSTANCE_ID: Member B has taken over the instance id a. Give each running client its own group.instance.id.
 > B exits
   B: epoch -1
   info rebalance started: member left (B)

@@ -72,7 +72,7 @@
   A: epoch 2, gets 0_0,0_1,0_2,0_3
   g is Stable 2/2 [A@2 0_0,0_1,0_2,0_3]
 > B joins
-  B: GROUP_MAX_SIZE_REACHED: The streams group has reached its maximum capacity of 1 members.
+  B: GROUP_MAX_SIZE_REACHED: The group is full: group.streams.max.size is 1.
 > A leaves temporarily
   A: epoch -2
   g is Reconciling 2/2 [A@-2 0_0,0_1,0_2,0_3]
@@ -85,7 +85,7 @@
   A: epoch 2, gets 0_0,0_1,0_2,0_3
   g is Stable 2/2 [A@2 0_0,0_1,0_2,0_3]
 > B joins instance=a
-  B: UNRELEASED_INSTANCE_ID: Static member B with instance id a cannot join the group because the instance id is owned by A member.
+  B: UNRELEASED_INSTANCE_ID: The instance id a still belongs to member A.
 > A leaves temporarily
   A: epoch -2
   g is Reconciling 2/2 [A@-2 0_0,0_1,0_2,0_3]
@@ -93,7 +93,7 @@
   B: epoch 2, gets 0_0,0_1,0_2,0_3, endpoints [new t:0+1+2+3]
   g is Stable 2/2 [B@2 0_0,0_1,0_2,0_3]
 > A pings epoch=2
-  A: FENCED_INSTANCE_ID: Static member A with instance id a was fenced by member B.
+  A: FENCED_INSTANCE_ID: Member B has taken over the instance id a. Give each running client its own group.instance.id.
 > C pings instance=c epoch=2
   C: UNKNOWN_MEMBER_ID: Instance id c is unknown.
 > B leaves temporarily
@@ -158,7 +158,7 @@
 # only version 1 is told of missing client tags
 > group streams.rack.aware.assignment.tags=zone,cluster
 > A joins tags=zone
-  A: epoch 2, gets 0_0,0_1,0_2,0_3, status [6 Missing required client tags for rack-aware standby assignment: [cluster]. Configure them via 'client.tag.<tagKey>' in your Streams config.]
+  A: epoch 2, gets 0_0,0_1,0_2,0_3, status [6 Set client.tag.cluster in the application: the group requires these tags.]
   g is Stable 2/2 [A@2 0_0,0_1,0_2,0_3]
 > A pings version=0
   A: epoch 2
@@ -174,7 +174,7 @@
   B: epoch -1
   g is Assigning 4/3 [A@2 0_0,0_1,0_2,0_3 -> 0_0,0_1]
 > A pings
-  A: epoch 4, status [4 Streams group member B encountered a fatal error and requested a shutdown for the entire application.]
+  A: epoch 4, status [4 Member B has asked all instances to stop. Its log has the cause.]
   g is Stable 4/4 [A@4 0_0,0_1,0_2,0_3]
 > A leaves
   A: epoch -1
@@ -194,7 +194,7 @@
 > B leaves shutdown
   B: UNKNOWN_MEMBER_ID: Member B is not a member of group g.
 > A pings
-  A: epoch 2, status [4 Streams group member B encountered a fatal error and requested a shutdown for the entire application.]
+  A: epoch 2, status [4 Member B has asked all instances to stop. Its log has the cause.]
 > A leaves
   A: epoch -1
   g is Empty 3/3 []

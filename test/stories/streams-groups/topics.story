@@ -38,10 +38,10 @@
   g is Stable 2/2 [A@2 0_0,0_1,0_2,0_3]
 > topic t 6
 > A pings
-  A: epoch 2, gets nothing, status [2 Existing topic store has different number of partitions: expected 6, found 4]
+  A: epoch 2, gets nothing, status [2 The internal topic store has 4 partitions, but the topology needs 6. Reset the application, or use another application.id.]
   g is NotReady 3/3 [A@2 nothing revokes 0_0,0_1,0_2,0_3]
 > A confirms
-  A: epoch 3, status [2 Existing topic store has different number of partitions: expected 6, found 4]
+  A: epoch 3, status [2 The internal topic store has 4 partitions, but the topology needs 6. Reset the application, or use another application.id.]
   g is NotReady 3/3 [A@3 nothing]
 > topic store 6
 > A pings
@@ -61,9 +61,9 @@
   A: epoch 3
   g is Stable 3/3 [A@3 0_0,0_1]
 > A pings owns=0_3
-  A: INVALID_REQUEST: Task 3 for subtopology 0 is invalid. Number of tasks for this subtopology: 2
+  A: INVALID_REQUEST: Subtopology 0 has the tasks 0 to 1, but the member reports 3.
 > A pings owns=1_0
-  A: INVALID_REQUEST: Subtopology 1 does not exist in the topology.
+  A: INVALID_REQUEST: The member reports tasks of the unknown subtopology 1.
 
 # a short heartbeat interval does not shorten the client's wait for a source topic
 > set group.streams.heartbeat.interval.ms=100
@@ -80,9 +80,9 @@
 
 # a topology that can never work creates no group
 > A joins topology=t|<r
-  A: STREAMS_INVALID_TOPOLOGY: Failed to compute number of partitions for all repartition topics, because a repartition source topic is never used as a sink topic.
+  A: STREAMS_INVALID_TOPOLOGY: Subtopology 1 reads a repartition topic to which no subtopology writes.
 > A joins topology=<a,>b|<b,>a
-  A: STREAMS_INVALID_TOPOLOGY: Failed to compute number of partitions for all repartition topics. There may be loops in the topology that cannot be resolved.
+  A: STREAMS_INVALID_TOPOLOGY: No input of subtopology 0 has a known partition count, so its repartition topics get none. Check the topology for a cycle.
 
 # the topology cannot change, not even in an empty group
 > A joins topologyEpoch=1
@@ -93,7 +93,7 @@
 > B joins topology=t topologyEpoch=2
   B: INVALID_REQUEST: Topology updates are not supported yet. Use another application.id, or stop all instances and delete the group. That also deletes its committed offsets.
 > B joins topology=t
-  B: epoch 3, gets nothing, status [0 The member's topology epoch 0 is behind the group's topology epoch 1.]
+  B: epoch 3, gets nothing, status [0 This member runs an outdated topology (epoch 0). Deploy the version of the application that has epoch 1.]
   g is Reconciling 3/3 [A@2 0_0,0_1,0_2,0_3 -> 0_0,0_1; B@3 nothing waits -> 0_2,0_3]
 > B leaves
   B: epoch -1

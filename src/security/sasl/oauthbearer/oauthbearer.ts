@@ -122,8 +122,8 @@ const authorizationIdMismatch = (authorizationId: string, user: string): SaslErr
     user,
     fix: 'remove the authorization id in the client',
     clientMessage:
-      `Authentication failed: Client requested an authorization id (${authorizationId}) that is ` +
-      `different from the token's principal name (${user})`,
+      `Authentication failed: the token is for ${user}, ` +
+      `so omit the authorization id ${authorizationId}`,
   });
 
 /** The message is `n,a=id,^Aauth=Bearer token^Akey=value^A^A`, where ^A is the separator. */

@@ -48,6 +48,7 @@ export const describeCluster = serve({
     if (endpointType !== ENDPOINT_TYPES[listenerType]) {
       const [wanted, actual] =
         listenerType === 'broker' ? ['CONTROLLER', 'BROKER'] : ['BROKER', 'CONTROLLER'];
+      // Kafka's BootstrapControllersIntegrationTest compares the whole message.
       const message =
         `The request was sent to an endpoint of type ${actual}, ` +
         `but we wanted an endpoint of type ${wanted}`;

@@ -75,13 +75,13 @@ function namesFrom({ topics, cursor }: Request, image: MetadataImage): readonly 
   if (cursor !== null && topics.length > 0 && !names.includes(first)) {
     throw new ApiError(
       Errors.INVALID_REQUEST,
-      `DescribeTopicPartitionsRequest topic list should contain the cursor topic: ${first}`,
+      `The cursor points to ${first}, which is not one of the requested topics.`,
     );
   }
   if (cursor !== null && cursor.partitionIndex < 0) {
     throw new ApiError(
       Errors.INVALID_REQUEST,
-      `DescribeTopicPartitionsRequest cursor partition must be valid: ${cursor.partitionIndex}`,
+      `The cursor points to partition ${cursor.partitionIndex}, but partitions start at 0.`,
     );
   }
   return names;

@@ -128,11 +128,11 @@ function requestedTopics(
   const ids = new Set<Uuid>();
   for (const { name, topicId } of topics) {
     if (apiVersion < 12 && name === null) {
-      const message = `Topic name can not be null for version ${apiVersion}`;
+      const message = `Metadata version ${apiVersion} needs the name of each topic.`;
       throw new ApiError(Errors.INVALID_REQUEST, message);
     }
     if (apiVersion < 12 && topicId !== ZERO_UUID) {
-      const message = `Topic IDs are not supported in requests for version ${apiVersion}`;
+      const message = `A lookup by topic id needs Metadata version 12, not ${apiVersion}.`;
       throw new ApiError(Errors.INVALID_REQUEST, message);
     }
     if (topicId !== ZERO_UUID) ids.add(topicId);

@@ -41,11 +41,11 @@ export function brokerConfigError(
   const { nodeId } = services;
   const isOneBroker = name !== '';
   if (isOneBroker && !/^[+-]?[0-9]+$/.test(name)) {
-    return invalidRequest(`Node id must be an integer, but it is: ${name}`);
+    return invalidRequest(`'${name}' is not a node id: use a number, or '' for all brokers.`);
   }
   const isForOther = isOneBroker && Number(name) !== nodeId;
   if (isForOther && listenerType !== 'controller') {
-    return invalidRequest(`Unexpected broker id, expected ${nodeId}, but received ${name}`);
+    return invalidRequest(`This is broker ${nodeId}: send the change to broker ${name}.`);
   }
   const operationError = changes.map(errorOfOperation).find((error) => error !== undefined);
   if (operationError !== undefined) return operationError;
@@ -81,11 +81,11 @@ function errorOfOperation({ name, configOperation = SET }: ConfigChange): Outcom
   }
   const definition = BROKER_SETTINGS.get(name);
   if (configOperation < APPEND || definition?.type === 'list') return undefined;
-  const verb = configOperation === APPEND ? 'append' : 'subtract';
+  const operation = configOperation === APPEND ? 'APPEND' : 'SUBTRACT';
   const errorMessage =
     definition === undefined
       ? `Unknown config name: ${name}`
-      : `Config value ${verb} is not allowed for config key: ${name}`;
+      : `${operation} works only on lists, and ${name} is not one: use SET.`;
   return { errorCode: Errors.INVALID_CONFIG, errorMessage };
 }
 
@@ -133,13 +133,11 @@ function updateProblem(settings: ConfigValues, isOneBroker: boolean): string | u
   const isFixed = (name: string): boolean =>
     BROKER_SETTINGS.has(name) && BROKER_SETTINGS.get(name)?.update === undefined;
   const fixed = names.filter(isFixed);
+  // Kafka's ConfigCommandIntegrationTest compares this message.
   if (fixed.length > 0) return `Cannot update these configs dynamically: ${listOf(fixed)}`;
   const general = names.filter((name) => ONLY_FOR_LISTENERS.has(name));
   if (general.length > 0) {
-    return (
-      'These security configs can be dynamically updated only per-listener using the listener ' +
-      `prefix: ${listOf(general)}`
-    );
+    return `Set ${listOf(general)} for one listener, with the prefix listener.name.<listener>.`;
   }
   for (const [name, value] of settings) {
     const problem = unsafeDynamicProblem(name, value) ?? valueProblem(name, value);
@@ -147,10 +145,7 @@ function updateProblem(settings: ConfigValues, isOneBroker: boolean): string | u
   }
   const ofOneBroker = isOneBroker ? [] : names.filter(isPerBroker);
   if (ofOneBroker.length === 0) return undefined;
-  return (
-    'Cannot update these configs at default cluster level, broker id must be specified: ' +
-    listOf(ofOneBroker)
-  );
+  return `${listOf(ofOneBroker)} cannot be a default for all brokers: name one broker by its id.`;
 }
 
 function valueProblem(name: string, value: string): string | undefined {
@@ -226,8 +221,8 @@ function applyProblem(
   const hasOverrides = after('max.connections.per.ip.overrides').trim() !== '';
   if (Number(after('max.connections.per.ip')) === 0 && !hasOverrides) {
     return (
-      'max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides ' +
-      'property is set.'
+      'max.connections.per.ip=0 would lock out all clients: ' +
+      'allow some addresses in max.connections.per.ip.overrides.'
     );
   }
   return cordonProblem(
@@ -243,28 +238,20 @@ function fixedListenerProblem(
   listeners: readonly string[],
 ): string | undefined {
   for (const name of listeners) {
-    const isFixed = [...changes.keys()].some((setting) => {
+    const fixed = [...changes.keys()].find((setting) => {
       const ofListener = settingOfListener(setting) ?? '';
       const canChange = ONLY_FOR_LISTENERS.has(ofListener) || LISTENER_LIMITS.includes(ofListener);
       return setting.startsWith(listenerPrefix(name)) && !canChange && !isUnchanged(setting);
     });
-    if (!isFixed) continue;
-    return (
-      'Configs cannot be updated dynamically for existing listener ' +
-      `ListenerName(${name.toUpperCase()}), restart broker or create a new listener for update`
-    );
+    if (fixed === undefined) continue;
+    return `${fixed} cannot change on an open listener: set it in the properties and restart.`;
   }
   return undefined;
 }
 
 function threadsProblem(name: string, before: number, after: number): string | undefined {
   if (before === after) return undefined;
-  const change = `${name}=${after}`;
-  const subject = `Dynamic thread count update validation failed for ${change}, value should`;
-  if (after <= 0) return `${subject} be at least 1`;
-  if (after < Math.floor(before / 2)) {
-    return `${subject} be at least half the current value ${before}`;
-  }
-  if (after <= before * 2) return undefined;
-  return `${subject} not be greater than double the current value ${before}`;
+  const [min, max] = [Math.max(1, Math.floor(before / 2)), before * 2];
+  if (after >= min && after <= max) return undefined;
+  return `${name} cannot go from ${before} to ${after} in one step: choose ${min} to ${max}.`;
 }

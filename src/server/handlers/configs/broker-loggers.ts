@@ -74,20 +74,20 @@ function apply({ name, value, configOperation }: ConfigChange, levels: LogLevels
 
 function nodeError(node: string, nodeId: number): Outcome | undefined {
   if (!/^[+-]?[0-9]+$/.test(node)) {
-    return invalidRequest(`Node id must be an integer, but it is: ${node}`);
+    return invalidRequest(`'${node}' is not a node id: this node has the id ${nodeId}.`);
   }
   if (Number(node) === nodeId) return undefined;
-  return invalidRequest(`Unexpected node id. Expected ${nodeId}, but received ${Number(node)}`);
+  return invalidRequest(`This is node ${nodeId}: send the change to node ${Number(node)}.`);
 }
 
 function changeError({ name, value, configOperation = SET }: ConfigChange): Outcome | undefined {
   if (configOperation === APPEND || configOperation === SUBTRACT) {
     const operation = configOperation === APPEND ? 'APPEND' : 'SUBTRACT';
-    return invalidRequest(`${operation} operation is not allowed for the BROKER_LOGGER resource`);
+    return invalidRequest(`A log level is not a list: use SET instead of ${operation}.`);
   }
   if (configOperation !== SET && configOperation !== DELETE) {
     return invalidRequest(
-      `Unknown operation type ${configOperation} is not allowed for the BROKER_LOGGER resource`,
+      `Use SET (0) or DELETE (1) for a logger, not operation ${configOperation}.`,
     );
   }
   if (name !== ROOT && MODULES[name] === undefined) {
@@ -95,13 +95,10 @@ function changeError({ name, value, configOperation = SET }: ConfigChange): Outc
   }
   if (configOperation === DELETE) {
     if (name !== ROOT) return undefined;
-    return invalidRequest('Removing the log level of the root logger is not allowed');
+    return invalidRequest('The root logger always needs a level: use SET instead of DELETE.');
   }
   if (LEVELS.includes(value ?? '')) return undefined;
-  return invalidConfig(
-    `Cannot set the log level of ${name} to ${value} as it is not a supported log level. ` +
-      `Valid log levels are ${LEVELS.join(', ')}`,
-  );
+  return invalidConfig(`${value} is not a log level: set ${name} to one of ${LEVELS.join(', ')}.`);
 }
 
 const invalidConfig = (errorMessage: string): Outcome => ({

@@ -88,6 +88,7 @@ function localOutcome<R extends ConfigResourceChange>(
   changeLoggers: ((resource: R) => Outcome) | undefined,
 ): Outcome | undefined {
   const { resourceType, resourceName, configs } = resource;
+  // Kafka's PlaintextAdminIntegrationTest compares the next two messages.
   if (new Set(configs.map(({ name }) => name)).size < configs.length) {
     return invalidRequest('Error due to duplicate config keys');
   }

@@ -53,7 +53,7 @@ function validate(components: readonly Component[]): void {
   for (const { entityType, matchType, match } of components) {
     if (entityType === '') invalid('Invalid empty entity type.');
     if (types.has(entityType)) {
-      invalid(`Entity type ${entityType} cannot appear more than once in the filter.`);
+      invalid(`The filter has two components of type ${entityType}: keep one.`);
     }
     if (entityType !== 'user' && entityType !== 'client-id' && entityType !== 'ip') {
       throw new ApiError(Errors.UNSUPPORTED_VERSION, `Unsupported entity type ${entityType}`);
@@ -61,17 +61,17 @@ function validate(components: readonly Component[]): void {
     const name = MATCH_TYPES[matchType];
     if (name === undefined) invalid(`Unknown match type ${matchType}`);
     if (matchType === EXACT && match === null) {
-      invalid(`Request specified ${name}, but set match string to null.`);
+      invalid(`${name} needs the name of an entity in match.`);
     }
     if (matchType !== EXACT && match !== null) {
-      invalid(`Request specified ${name}, but also specified a match string.`);
+      invalid(`${name} takes no name: set match to null, or use MATCH_TYPE_EXACT.`);
     }
     types.add(entityType);
   }
   if (types.has('ip') && types.size > 1) {
+    // Kafka's ClientQuotasRequestTest compares the part before the colon.
     invalid(
-      'Invalid entity filter component combination. IP filter component should not be used with ' +
-        'user or clientId filter component.',
+      'Invalid entity filter component combination: ask for ip quotas in a separate request.',
     );
   }
 }

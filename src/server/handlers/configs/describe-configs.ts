@@ -49,7 +49,7 @@ export const describeConfigs = serve({
       if (resourceTypeOf(resourceType) !== undefined) continue;
       throw new ApiError(
         Errors.INVALID_REQUEST,
-        `Unexpected resource type ${resourceType} for resource ${resourceName}`,
+        `The resource '${resourceName}' has the unknown type ${resourceType}.`,
       );
     }
     const resources = withoutDuplicates(request.resources);
@@ -170,27 +170,27 @@ function entriesOf(
     }
     case 'broker':
       if (name === '') return clusterDefaultEntries(broker);
-      checkBrokerId(name, services.nodeId, ' or empty string,');
+      checkBrokerId(name, services.nodeId);
       return brokerEntries(broker);
     case 'group':
       if (name === '') throw invalid('Group name must not be empty');
       return groupEntries(image.configOf({ type, name }), broker);
     case 'clientMetrics':
-      if (name === '') throw invalid('Client metrics subscription name must not be empty');
+      if (name === '') throw invalid('Name the client metrics subscription to describe.');
       return subscriptionEntries(image.configOf({ type, name }), broker);
     default:
       if (name === '') throw invalid('Broker id must not be empty');
-      checkBrokerId(name, services.nodeId, '');
+      checkBrokerId(name, services.nodeId);
       return loggerEntries(services.logger.levels);
   }
 }
 
-function checkBrokerId(name: string, nodeId: number, alternative: string): void {
+function checkBrokerId(name: string, nodeId: number): void {
   if (!/^[+-]?[0-9]+$/.test(name)) {
-    throw invalid(`Broker id must be an integer, but it is: ${name}`);
+    throw invalid(`'${name}' is not a node id: this node has the id ${nodeId}.`);
   }
   if (Number(name) === nodeId) return;
-  throw invalid(`Unexpected broker id, expected ${nodeId}${alternative} but received ${name}`);
+  throw invalid(`This is node ${nodeId}: ask node ${name} for its own settings.`);
 }
 
 const invalid = (message: string): ApiError => new ApiError(Errors.INVALID_REQUEST, message);

@@ -8,7 +8,7 @@ import { ConsumerGroupDescribe } from '../../../protocol/apis/consumer-group-des
 import { ApiError, Errors } from '../../../protocol/errors';
 import { serve } from '../../handler';
 import { consumerProtocolProblem } from './consumer-protocol';
-import { describeEach, HAS_DENIED_TOPICS } from './describe-each';
+import { describeEach } from './describe-each';
 
 export const consumerGroupDescribe = serve({
   api: ConsumerGroupDescribe,
@@ -30,7 +30,6 @@ export const consumerGroupDescribe = serve({
         members
           .flatMap(({ assignment, targetAssignment }) => [assignment, targetAssignment])
           .flatMap(({ topicPartitions }) => topicPartitions.map(({ topicName }) => topicName)),
-      deniedMessage: HAS_DENIED_TOPICS,
     });
     if (request.includeLastRebalance) return { groups };
     return { groups: groups.map((group) => ({ ...group, lastRebalance: null })) };

@@ -16,19 +16,17 @@ interface Describer<Group> {
   describeError(groupId: string, errorCode: number, errorMessage?: string): Group;
   /** The topics that the description names. The client must be allowed to describe them all. */
   topicsOf(group: Group): readonly string[];
-  /** Kafka's error message if the client is not allowed to. */
-  readonly deniedMessage: string;
 }
 
-export const HAS_DENIED_TOPICS =
-  'The group has described topic(s) that the client is not authorized to describe.';
+/** It names no topic, because the client may not know that they exist. */
+const HAS_DENIED_TOPICS = 'To describe this group, you need DESCRIBE on all of its topics.';
 
 /** Describes each group once, even if the request repeats it. */
 export async function describeEach<Group extends { readonly errorCode: number }>(
   { groupIds, includeAuthorizedOperations }: DescribeRequest,
   { session }: RequestContext,
   { clock }: Services,
-  { describe, describeError, topicsOf, deniedMessage }: Describer<Group>,
+  { describe, describeError, topicsOf }: Describer<Group>,
 ): Promise<readonly Group[]> {
   return mapInTurns([...new Set(groupIds)], clock, async (groupId): Promise<Group> => {
     const resource = { type: 'group', name: groupId } as const;
@@ -42,7 +40,7 @@ export async function describeEach<Group extends { readonly errorCode: number }>
     if (group.errorCode !== Errors.NONE) return group;
     for (const name of new Set(topicsOf(group))) {
       if (session.isAllowed('describe', { type: 'topic', name })) continue;
-      return describeError(groupId, Errors.TOPIC_AUTHORIZATION_FAILED, deniedMessage);
+      return describeError(groupId, Errors.TOPIC_AUTHORIZATION_FAILED, HAS_DENIED_TOPICS);
     }
     if (!includeAuthorizedOperations) return group;
     return { ...group, authorizedOperations: session.authorizedOperations(resource) };

@@ -22,6 +22,7 @@ export const describeUserScramCredentials = serve({
       const failed = (errorCode: number, errorMessage: string) => {
         return { user, errorCode, errorMessage: errorMessage + user, credentialInfos: [] };
       };
+      // Kafka's DescribeUserScramCredentialsRequestTest compares both messages.
       if (count > 1) {
         return failed(
           Errors.DUPLICATE_RESOURCE,

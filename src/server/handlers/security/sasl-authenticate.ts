@@ -10,7 +10,7 @@ export const saslAuthenticate = serve({
     if (authenticator?.isAuthenticating === true) {
       return authenticator.authenticate(authBytes, context);
     }
-    const message = 'SaslAuthenticate request received after successful authentication';
+    const message = 'No SASL authentication is in progress on this connection.';
     throw new ApiError(Errors.ILLEGAL_SASL_STATE, message);
   },
 });

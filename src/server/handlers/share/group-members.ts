@@ -9,7 +9,7 @@ import { Errors } from '../../../protocol/errors';
 import { groupNumber } from '../../../settings/group-values';
 import type { Handler } from '../../handler';
 import { callerOf } from '../groups/caller';
-import { describeEach, HAS_DENIED_TOPICS } from '../groups/describe-each';
+import { describeEach } from '../groups/describe-each';
 import { checkMemberId } from './member-id';
 
 /** How long a response waits for partitions to be initialized. A later heartbeat gets the rest. */
@@ -72,6 +72,5 @@ export const describeGroups: Handler<typeof ShareGroupDescribe>['handle'] = asyn
     describeError,
     topicsOf: ({ members }) =>
       members.flatMap(({ assignment }) => assignment.topicPartitions.map((one) => one.topicName)),
-    deniedMessage: HAS_DENIED_TOPICS,
   }),
 });

@@ -41,10 +41,10 @@ export const shareFetch: Handler<typeof ShareFetch>['handle'] = (request, contex
 function checkOptions(request: Request, { hasAcknowledgements }: DeliveryRequest): void {
   const invalid = (message: string) => new ApiError(Errors.INVALID_REQUEST, message);
   if (request.isRenewAck) {
-    const wrong = (['maxBytes', 'minBytes', 'maxRecords', 'maxWaitMs'] as const)
-      .filter((name) => request[name] !== 0)
-      .map((name) => `${name} must be set to 0, `);
-    if (wrong.length > 0) throw invalid(`${wrong.join('')}if isRenewAck is true.`);
+    const wrong = (['maxBytes', 'minBytes', 'maxRecords', 'maxWaitMs'] as const).filter(
+      (name) => request[name] !== 0,
+    );
+    if (wrong.length > 0) throw invalid(`A renewal fetches nothing: set ${wrong.join(', ')} to 0.`);
   }
   if (!Object.values<number>(ACQUIRE_MODES).includes(request.shareAcquireMode)) {
     throw invalid(`Unknown share acquire mode: ${request.shareAcquireMode}.`);

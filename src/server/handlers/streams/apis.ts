@@ -40,6 +40,7 @@ export const streamsApis: readonly AnyHandler[] = [
     requires: { group: 'read' },
     handle: () => ({
       errorCode: Errors.UNSUPPORTED_VERSION,
+      // Kafka's StreamsGroupTopologyDescriptionNoPluginRequestTest compares this message.
       errorMessage: 'The broker has no streams group topology description plugin configured.',
     }),
   }),

@@ -23,7 +23,6 @@ export const streamsGroupDescribe: Handler<typeof StreamsGroupDescribe>['handle'
       ),
     describeError,
     topicsOf: ({ topology }) => topicsOf(topology?.subtopologies ?? []),
-    deniedMessage: 'The described group uses topics that the client is not authorized to describe.',
   });
   const topologyDescriptionStatus =
     DESCRIPTION_STATUS[request.includeTopologyDescription ? 'notStored' : 'notRequested'];

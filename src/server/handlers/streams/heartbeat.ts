@@ -84,7 +84,7 @@ function withReason(response: StreamsHeartbeatResponse, reason: string | undefin
   return { ...response, status };
 }
 
-/** Throws STREAMS_INVALID_TOPOLOGY with Kafka's messages. */
+/** Throws STREAMS_INVALID_TOPOLOGY. */
 function checkNames(topics: readonly string[]): void {
   const internal = topics.filter(isInternalTopic);
   const invalid = topics.filter((name) => topicNameError(name) !== undefined).slice(0, 100);
@@ -92,7 +92,7 @@ function checkNames(topics: readonly string[]): void {
   throw new ApiError(
     Errors.STREAMS_INVALID_TOPOLOGY,
     internal.length > 0
-      ? `Use of Kafka internal topics ${internal} in a Kafka Streams topology is prohibited.`
-      : `Topic names ${invalid} are not valid topic names.`,
+      ? `Remove ${internal.join(', ')} from the topology: only brokers may use internal topics.`
+      : `The topology has invalid topic names: ${invalid.join(', ')}.`,
   );
 }

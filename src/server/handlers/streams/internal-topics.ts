@@ -42,6 +42,7 @@ export function createInternalTopics(
   const topics = missing.slice(0, MAX_TOPICS_PER_ATTEMPT);
   const denied = deniedTopics(topics, context);
   if (denied.length > 0) {
+    // Kafka's AuthorizerIntegrationTest compares this text.
     const problem = `Unauthorized to CREATE on topics ${denied.slice(0, 100).join(', ')}.`;
     return { done: undefined, problem };
   }

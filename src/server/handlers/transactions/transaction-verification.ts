@@ -107,7 +107,7 @@ class Verifier {
       producers.set(`${id}:${epoch}`, { id, epoch });
     }
     if (producers.size > 1) {
-      const message = 'Transactional records contained more than one producer ID';
+      const message = `A request can have one producer id and epoch, not ${producers.size}.`;
       throw new ApiError(Errors.INVALID_PRODUCER_ID_MAPPING, message);
     }
     const [producer] = producers.values();
@@ -218,7 +218,7 @@ const isTransactional = ({ records, framingError }: ProducedRecords): boolean =>
 function rejection(code: ErrorCode, support: TransactionSupport): Verification {
   const errorCode = checkError(code, support);
   if (errorCode === Errors.INVALID_TXN_STATE) {
-    const message = 'Partition was not added to the transaction';
+    const message = 'The producer has no open transaction that includes this partition.';
     return { kind: 'rejected', errorCode, message };
   }
   const isPreviousEnding =
@@ -226,9 +226,7 @@ function rejection(code: ErrorCode, support: TransactionSupport): Verification {
   if (!isPreviousEnding && !UNAVAILABLE.has(errorCode)) {
     return { kind: 'rejected', errorCode, message: null };
   }
-  const message =
-    'Unable to verify the partition has been added to the transaction. ' +
-    `Underlying error: ${errorName(errorCode)}`;
+  const message = `The coordinator cannot confirm the transaction yet: ${errorName(errorCode)}.`;
   return { kind: 'rejected', errorCode: Errors.NOT_ENOUGH_REPLICAS, message };
 }
 

@@ -79,7 +79,8 @@ test('a client cannot change its user', async () => {
   await world.advance(150);
   expect(client.response(SaslAuthenticate, 2)).toMatchObject({
     errorCode: Errors.SASL_AUTHENTICATION_FAILED,
-    errorMessage: 'Cannot change principals during re-authentication from User.alice: User.bob',
+    errorMessage:
+      'This connection belongs to User:alice. Open a new one to authenticate as User:bob.',
   });
   expect(client.isClosed).toBe(true);
   expect(linesAbout(...LINES)).toHaveLength(1);

@@ -63,7 +63,7 @@ test.each([
   ['the password of another user', '\0bob\0alice-secret', 'Invalid username', 'wrong password'],
   ['no password', '\0alice\0', 'password not specified', 'no password'],
   ['another authorization id', 'bob\0alice\0alice-secret', 'authorization id', 'id differs'],
-  ['too few parts', 'alice', 'expected 3 tokens, got 1', 'malformed'],
+  ['too few parts', 'alice', 'exactly three fields', 'malformed'],
 ])('%s is rejected with one log line', async (_what, message, text, reason) => {
   const { world, begin, linesAbout } = await setUp();
   const client = await begin();
