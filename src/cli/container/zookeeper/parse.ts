@@ -27,7 +27,7 @@ export function parseClusters(text: string): Cluster[] | undefined {
   return Array.isArray(clusters) && clusters.every(isCluster) ? clusters : undefined;
 }
 
-function tryParseJson(text: string): unknown {
+export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
