@@ -24,6 +24,7 @@ import {
 import type { Properties } from '../../settings/settings';
 import { claimFreePorts, isPortAvailable, releasePorts } from '../../testing/embed/free-ports';
 import type * as Relay from '../../tools/endpoints/relay';
+import { writeGitignore } from '../shared/gitignore';
 import {
   appendMetricsUrl,
   formatServiceLines,
@@ -99,6 +100,7 @@ export async function runCluster(options: ClusterOptions): Promise<void> {
   const storedCluster = readCluster(dir, options);
   const cluster = storedCluster ?? (await createCluster(dir, options, platform));
   lockClusterDir(dir, platform);
+  if (options.data === undefined) writeGitignore(dir, platform.log);
   const services = await chooseServicePorts(cluster, settings, options, platform);
   // The file fixes the ports of the nodes, so they must work before it exists. With the setting
   // `listeners`, the nodes do not use them.

@@ -13,7 +13,9 @@ import type { Logger, Platform } from '../../platform/platform';
 import { disablesHttpPort } from '../../settings/http-port';
 import { advertisedAddresses, hostAndPort, type ListenerConfig } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';
+import { DEFAULT_DIR } from '../../testing/embed/node-setup';
 import { type ClientFiles, shortenPath, writeClientFiles } from '../client-files';
+import { writeGitignore } from '../shared/gitignore';
 import {
   formatServiceLines,
   type HttpUrls,
@@ -39,9 +41,13 @@ export async function runStart(flags: StartFlags): Promise<void> {
 
   const signals = stopOnSignals();
   if (flags['stop-at-eof']) stopAtEof(signals);
-  const deployment = await startAndKeepAlive(() => runNodes(setups, options, platform)).catch(
-    rethrowWithFlags,
-  );
+  const usesDefaultDir = setups.flat().some((setup) => setup.usesDefaultDir);
+  const deployment = await startAndKeepAlive(() => runNodes(setups, options, platform))
+    .catch(rethrowWithFlags)
+    .finally(() => {
+      // A start that fails, for example on a busy port, can also leave files.
+      if (usesDefaultDir) writeGitignore(DEFAULT_DIR, platform.log);
+    });
   exitOnFailure(deployment);
 
   if (setups.flat().length === 1) {

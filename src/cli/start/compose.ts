@@ -43,7 +43,7 @@ import { adaptToHost } from '../container/adapt-to-host';
 import { ExitError, printError, USAGE } from '../shared/output';
 
 /** A node of the file, to which the options have been applied. */
-type PlannedNode = PlacedNode & Pick<NodeSetup, 'localHost' | 'explainError'>;
+type PlannedNode = PlacedNode & Pick<NodeSetup, 'localHost' | 'usesDefaultDir' | 'explainError'>;
 
 interface PlannedCluster {
   readonly nodes: readonly PlannedNode[];
@@ -109,6 +109,7 @@ export async function planComposeNodes(
       variables,
       service: service.name,
       mainListener,
+      usesDefaultDir: node.usesDefaultDir,
       explainError: (error) => explainStartupError(service, explainError?.(error) ?? error),
     };
   };
@@ -161,16 +162,18 @@ async function planSingleNode(
     filePlan = restrictToLoopback(filePlan, (name) => name === mainListener);
   }
   const source = { plan: filePlan, variables, mainListener, usesKafkaDefaults: true };
-  const [{ plan, localHost, explainError }] = await planNodes(options, platform, source);
+  const [setup] = await planNodes(options, platform, source);
+  const { localHost, usesDefaultDir, explainError } = setup;
 
   const staysOpen = (name: string): boolean => {
     if (settings.has('listeners')) return true;
     if (name === mainListener && options.host !== undefined) return true;
     // Other nodes reach these listeners at an address that `advertised.listeners` does not decide.
-    const isAdvertised = named(plan.advertised, name) !== undefined;
-    return joinsOtherNodes && (plan.controllerNames.includes(name) || !isAdvertised);
+    const isAdvertised = named(setup.plan.advertised, name) !== undefined;
+    return joinsOtherNodes && (setup.plan.controllerNames.includes(name) || !isAdvertised);
   };
-  const nodes = [{ ...node, plan: restrictToLoopback(plan, staysOpen), localHost, explainError }];
+  const plan = restrictToLoopback(setup.plan, staysOpen);
+  const nodes = [{ ...node, plan, localHost, usesDefaultDir, explainError }];
   return { nodes, brokerCount: joinsOtherNodes ? Number.POSITIVE_INFINITY : 1 };
 }
 
@@ -198,6 +201,7 @@ async function planSeveralNodes(
   const toPlannedNode = (node: PlacedNode): PlannedNode => ({
     ...node,
     localHost: () => 'localhost',
+    usesDefaultDir: !options.isInMemory && options.dataDir === undefined,
     explainError: adviseDataDir,
   });
   return withFileContext(compose.file, () =>

@@ -39,6 +39,8 @@ export interface NodeSetup extends Partial<Pick<Source, 'variables' | 'mainListe
   readonly localHost: () => string;
   /** The name of the service, if the node comes from a compose file. */
   readonly service?: string;
+  /** Whether its data is in `DEFAULT_DIR` or below it, because the user has named no directory. */
+  readonly usesDefaultDir?: boolean | undefined;
   /** Formats the log directories, if the node cannot do that itself. Runs before each start. */
   readonly format?: (platform: Platform) => Promise<void>;
   /** Adds the source of the settings to an error of the first start. */

@@ -105,7 +105,8 @@ function planSingleNode(
   // same as it does for Kafka, so ottla adds nothing to it.
   const isComplete = source.fileSettings?.has('process.roles') || hasOtherNodes(source.plan);
   const isCompleteFile = isComplete && source.fileSettings !== undefined;
-  if (!isCompleteFile) plan = withDefaults(plan, [['log.dirs', resolve(DEFAULT_DIR)]]);
+  const usesDefaultDir = !isCompleteFile && !isDirFromSettings && dataDir === undefined;
+  if (usesDefaultDir) plan = withDefaults(plan, [['log.dirs', resolve(DEFAULT_DIR)]]);
 
   let { mainListener } = source;
   if (prefersPlaintext(options)) {
@@ -119,7 +120,8 @@ function planSingleNode(
   checkHasNoOtherNodes(plan, options);
 
   const explainError = isDirFromSettings ? undefined : adviseDataDir;
-  return { plan, localHost, variables: source.variables, mainListener, explainError };
+  const { variables } = source;
+  return { plan, localHost, variables, mainListener, usesDefaultDir, explainError };
 }
 
 function addSingleNodeDefaults(
