@@ -58,9 +58,11 @@ function describeConsumedTopics({ description, partitions }: Facts): Phrase[] {
     msg`${describeGroup(description)} is at the end of ${formatTopics(partitions)}: if a record is
       missing, ${PRODUCER_ADVICE}, and that the handler does not drop the record.`,
   ];
-  if (partitions.every(({ fetch }) => fetch?.hasReceived === false)) {
-    sentences.push(msg`It resumed from its committed offsets, so it did not receive the older
-      records, regardless of ${formatCode('auto.offset.reset')}.`);
+  // A consumer that has only reconnected looks the same as one that has resumed from a commit.
+  if (partitions.every(({ fetch }) => fetch?.receivedUpTo === 0)) {
+    sentences.push(msg`Its current connections have received no records from there. If a consumer
+      starts with committed offsets, it gets no older records, regardless of
+      ${formatCode('auto.offset.reset')}.`);
   }
   if (description.members.length > 1) {
     sentences.push(msg`Each record goes to only one of its ${description.members.length} members.`);

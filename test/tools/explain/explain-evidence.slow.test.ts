@@ -10,7 +10,7 @@ import { checkReplication } from '../../../src/tools/explain/producers';
 import { eventually } from '../../support/eventually';
 import { channelTo } from '../../testing/helpers/support';
 import { GroupClient } from '../console/groups-support';
-import { type Fixture, RawClient, sendHttpRequest, startFixture } from './raw-fixture';
+import { disconnect, type Fixture, RawClient, sendHttpRequest, startFixture } from './raw-fixture';
 
 const ALL_CLEAR = /nothing (is )?wrong|give it time|healthy|probably|possibly|likely/i;
 
@@ -246,7 +246,7 @@ test('a member that stays at a record is named with it, until it commits past it
   await expectCause(fixture, 'all-consumed', false);
 });
 
-test('a group that an admin has moved to the end has resumed from its offsets', async () => {
+test('a group that an admin has moved to the end learns what committed offsets do', async () => {
   await using fixture = await startFixture();
   await fixture.produce(3);
   const [tool, member] = [fixture.client('tool'), fixture.client('shop')];
@@ -256,7 +256,23 @@ test('a group that an admin has moved to the end has resumed from its offsets', 
   await member.fetchCommittedOffset();
   await member.listLatestOffset();
   await member.fetchAt(3);
-  await expectCause(fixture, 'all-consumed', false, /resumed from its committed offsets/);
+  await expectCause(fixture, 'all-consumed', false, /If a consumer starts with committed offsets/);
+});
+
+test('a member that has only reconnected is not said to have resumed from its offsets', async () => {
+  await using fixture = await startFixture();
+  await fixture.produce(3);
+  const member = await reader(fixture);
+  await member.commitAt(3);
+  await member.fetchAt(3);
+  const before = await expectCause(fixture, 'all-consumed', false);
+  expect(before.sentence).not.toContain('committed offsets');
+
+  await disconnect(fixture, member);
+  const reconnected = fixture.client('shop');
+  await reconnected.fetchAt(3);
+  const after = await expectCause(fixture, 'all-consumed', false, /current connections have/);
+  expect(after.sentence).not.toMatch(/resumed|did not receive/);
 });
 
 test('records that a member has skipped with a seek are no backlog', async () => {
