@@ -47,11 +47,15 @@ export function describeInBrowser(name: string, tests: () => void): void {
 }
 
 /** Opens a link in a browser profile of its own, and then a route such as `#/topics?topic=a`. */
-export async function openPage(link: string | undefined, route?: string): Promise<Page> {
+export async function openPage(
+  link: string | undefined,
+  route?: string,
+  timezoneId = 'UTC',
+): Promise<Page> {
   if (link === undefined) throw new Error('Start the broker with `console: true`.');
   const context = await browser.newContext({
     viewport: SIZES.wide,
-    timezoneId: 'UTC',
+    timezoneId,
     permissions: ['clipboard-read', 'clipboard-write'],
   });
   contexts.push(context);

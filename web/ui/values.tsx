@@ -7,6 +7,11 @@ import { getServerInfo } from '../lib/info';
 /** A number from the server. A string is a 64-bit integer. Null and undefined mean unknown. */
 type NumericValue = number | string | null | undefined;
 
+/** The widths of a table cell with a time in UTC. An offset such as `+5:30` needs more. */
+const TIME_WIDTH_PX = 150;
+const DATE_AND_TIME_WIDTH_PX = 245;
+const OFFSET_CHARACTER_WIDTH_PX = 10;
+
 const SECOND_MS = 1000;
 /** The page polls the broker's clock, so a recent event can seem to lie slightly in the future. */
 const CLOCK_TOLERANCE_MS = 5000;
@@ -83,14 +88,32 @@ export function Time({ ms, isShort }: TimeProps) {
   const parts = formatTimeParts(Number(ms));
   if (parts === undefined) return <span class="number">{ms} ms</span>;
 
-  const omitsDate = isShort && parts.date === formatTimeParts(getServerInfo().nowMs)?.date;
-  const localTime = omitsDate ? parts.time : `${parts.date} ${parts.time}`;
+  const localTime = isShort && isToday(parts.date) ? parts.time : `${parts.date} ${parts.time}`;
   const isoTime = new Date(Number(ms)).toISOString();
   return (
     <time class="number" dateTime={isoTime} title={isoTime}>
       {localTime} <span class="muted">{parts.zone}</span>
     </time>
   );
+}
+
+/**
+ * Returns the width of a column that shows these timestamps with `isShort`. It must fit the whole
+ * zone, because a truncated `UTC+1` reads as UTC.
+ */
+export function getTimeColumnWidthPx(timestampsMs: readonly number[]): number {
+  return Math.max(TIME_WIDTH_PX, ...timestampsMs.map(getTimeWidthPx));
+}
+
+function getTimeWidthPx(timestampMs: number): number {
+  const parts = formatTimeParts(timestampMs);
+  if (parts === undefined) return DATE_AND_TIME_WIDTH_PX;
+  const offsetWidthPx = OFFSET_CHARACTER_WIDTH_PX * (parts.zone.length - 'UTC'.length);
+  return (isToday(parts.date) ? TIME_WIDTH_PX : DATE_AND_TIME_WIDTH_PX) + offsetWidthPx;
+}
+
+function isToday(date: string): boolean {
+  return date === formatTimeParts(getServerInfo().nowMs)?.date;
 }
 
 /** Shows how long ago the timestamp `ms` was, by the broker's clock. */

@@ -10,6 +10,7 @@ import { getServerInfo } from '../../lib/info';
 import { buildHref } from '../../lib/route';
 import {
   type Column,
+  getTimeColumnWidthPx,
   IfWritable,
   Loaded,
   Name,
@@ -34,8 +35,12 @@ type EventRow = ControlEvent & { readonly key: string };
 
 const POLL_INTERVAL_MS = 1000;
 
-const EVENT_COLUMNS: Column<EventRow>[] = [
-  { title: 'Time', width: 140, cell: ({ timestamp }) => <Time ms={timestamp} isShort /> },
+const buildEventColumns = (rows: readonly EventRow[]): Column<EventRow>[] => [
+  {
+    title: 'Time',
+    width: getTimeColumnWidthPx(rows.map(({ timestamp }) => timestamp)),
+    cell: ({ timestamp }) => <Time ms={timestamp} isShort />,
+  },
   { title: 'What happened', cell: ({ description }) => <Name text={description} /> },
 ];
 
@@ -84,7 +89,7 @@ function RecentEvents({ events }: { events: readonly ControlEvent[] }) {
     <Section title={title}>
       <Table
         label={title}
-        columns={EVENT_COLUMNS}
+        columns={buildEventColumns(rows)}
         rows={rows}
         getKey={({ key }) => key}
         maxRows={8}

@@ -2,7 +2,15 @@
 import { useRef } from 'preact/hooks';
 import { formatBytes, formatNumber } from '../../../lib/format';
 import { getParam, isFlagSet, setParams } from '../../../lib/route';
-import { Badge, Button, Checkbox, type Column, Table, Time } from '../../../ui';
+import {
+  Badge,
+  Button,
+  Checkbox,
+  type Column,
+  getTimeColumnWidthPx,
+  Table,
+  Time,
+} from '../../../ui';
 import { formatAddress, formatRequestDuration, RequestSubject } from '../labels';
 import { useStableRows } from '../stable-rows';
 import type { Connection, LoggedRequest } from '../types';
@@ -12,7 +20,7 @@ const MAX_ROWS = 14;
 /** The table shrinks to make room for the card of the selected request. */
 const MAX_ROWS_WITH_CARD = 7;
 
-const COLUMNS: Column<LoggedRequest>[] = [
+const buildColumns = (rows: readonly LoggedRequest[]): Column<LoggedRequest>[] => [
   { title: 'Request', minWidth: 190, cell: (request) => <ApiCell request={request} /> },
   {
     title: 'Error or subject',
@@ -30,7 +38,7 @@ const COLUMNS: Column<LoggedRequest>[] = [
   },
   {
     title: 'Time',
-    width: 150,
+    width: getTimeColumnWidthPx(rows.map(({ lastMs }) => lastMs)),
     isOptional: true,
     cell: ({ lastMs }) => <Time ms={lastMs} isShort />,
   },
@@ -77,7 +85,7 @@ export function RequestsTab({ requests, connections }: RequestsTabProps) {
       <Table
         label="Requests"
         rows={rows}
-        columns={COLUMNS}
+        columns={buildColumns(rows)}
         getKey={getRequestKey}
         maxRows={selectedRequest ? MAX_ROWS_WITH_CARD : MAX_ROWS}
         onHold={setPaused}

@@ -4,9 +4,15 @@
  */
 import { clamp } from '../../../lib/clamp';
 import { escapeInvisible, formatNumber } from '../../../lib/format';
-import { getServerInfo } from '../../../lib/info';
 import { windowWidthPx } from '../../../lib/window';
-import { type Column, getDetailWidthPx, None, Num, TopicLink } from '../../../ui';
+import {
+  type Column,
+  getDetailWidthPx,
+  getTimeColumnWidthPx,
+  None,
+  Num,
+  TopicLink,
+} from '../../../ui';
 import { NO_TIMESTAMP, RecordTime } from '../labels';
 import { getListParam } from '../query';
 import type { Row } from '../types';
@@ -27,8 +33,6 @@ const FORMATTED_KEY_LIMIT_FACTOR = 2.5;
 const BINARY_KEY_CHARACTERS = 24;
 const VERSION_BADGE_CHARACTERS = 4;
 const MAX_OFFSET_WIDTH_PX = 230;
-const TIME_WIDTH_PX = 150;
-const DATE_AND_TIME_WIDTH_PX = 245;
 
 const PARTITION_COLUMN: Column<Row> = {
   title: 'Partition',
@@ -88,14 +92,10 @@ function buildTopicColumn(rows: readonly Row[], maxPx: number): Column<Row> {
 }
 
 function buildTimeColumn(rows: readonly Row[]): Column<Row> {
-  const today = new Date(getServerInfo().nowMs).toDateString();
-  const showsDates = rows.some(
-    ({ timestamp }) =>
-      timestamp !== NO_TIMESTAMP && new Date(Number(timestamp)).toDateString() !== today,
-  );
+  const timedRows = rows.filter(({ timestamp }) => timestamp !== NO_TIMESTAMP);
   return {
     title: 'Time',
-    width: showsDates ? DATE_AND_TIME_WIDTH_PX : TIME_WIDTH_PX,
+    width: getTimeColumnWidthPx(timedRows.map(({ timestamp }) => Number(timestamp))),
     isOptional: true,
     cell: (row) => <RecordTime row={row} isShort />,
   };
