@@ -6,6 +6,7 @@ import {
   CleanerFixture,
   COMPACTED,
   cleanerSettings,
+  EMPTY_KEY,
   temporaryFiles,
   textOf,
 } from './support';
@@ -60,7 +61,7 @@ const CLEANERS = [
   cleanerSettings({ 'log.cleaner.dedupe.buffer.size': 72, 'log.cleaner.io.buffer.size': 200 }),
 ];
 
-const word = fc.tuple(fc.constantFrom(...'abcde'), fc.constantFrom('', '=1', '=2', '=3'));
+const word = fc.tuple(fc.constantFrom(...'abcd', EMPTY_KEY), fc.constantFrom('', '=', '=1', '=2'));
 const step = fc.record({
   kind: fc.constantFrom(
     ...(['append', 'append', 'append', 'append', 'append', 'compact', 'compact', 'roll'] as const),

@@ -94,17 +94,22 @@ export class CleanerFixture {
   }
 }
 
-/** `a=1 b` is a record with key a and value 1, and a tombstone for b. */
+/** Stands for a key without bytes, because `=1` has no key at all. */
+export const EMPTY_KEY = '_';
+
+/** `a=1 b c=` is a record with key a and value 1, a tombstone for b, and an empty value for c. */
 export function keyedBatch(text: string, timestamp: number, options?: BatchOptions): Buffer {
   const records = text.split(' ').map((word) => {
     const [key, value = null] = word.split('=');
-    return { timestamp, key: key || null, value };
+    return { timestamp, key: key === EMPTY_KEY ? '' : key || null, value };
   });
   return buildBatch(records, options);
 }
 
-export const textOf = ({ key, value }: BatchRecord): string =>
-  value === null ? `${key}` : `${key}=${value}`;
+export function textOf({ key, value }: BatchRecord): string {
+  const keyText = key?.length === 0 ? EMPTY_KEY : `${key}`;
+  return value === null ? keyText : `${keyText}=${value}`;
+}
 
 export function appendCommitted(log: Log, bytes: Buffer): void {
   const result = log.appendAsLeader(bytes, 0, 'coordinator');
