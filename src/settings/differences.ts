@@ -366,7 +366,7 @@ export const PERMANENT_DIFFERENCES = {
   },
   'error-messages': {
     kafka: 'Some errors have no message, or only the standard one for their code.',
-    ottla: 'The code is the same, but the message can have other words, or name the cause.',
+    ottla: "The code is Kafka's. The wording is mostly ottla's, and usually names the cause.",
     reason: 'Messages are not part of the protocol. Compare the code or the class of an error.',
   },
   'order-of-groups': {

@@ -1,6 +1,7 @@
 /**
  * The definitions of Confluent's own types and of Google's common types, which a schema may import
  * without a reference. They lack the comments, imports and options of the original files.
+ * NOTICE names their sources and their license.
  */
 
 /** The body of each file by its import path. All are proto3, and the directory is the package. */
