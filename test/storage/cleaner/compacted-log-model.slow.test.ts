@@ -64,8 +64,18 @@ const CLEANERS = [
 const word = fc.tuple(fc.constantFrom(...'abcd', EMPTY_KEY), fc.constantFrom('', '=', '=1', '=2'));
 const step = fc.record({
   kind: fc.constantFrom(
-    ...(['append', 'append', 'append', 'append', 'append', 'compact', 'compact', 'roll'] as const),
-    ...(['wait', 'truncate', 'delete', 'restart', 'crash'] as const),
+    ...([
+      'append',
+      'append',
+      'append',
+      'append',
+      'append',
+      'compact',
+      'compact',
+      'compact',
+      'roll',
+    ] as const),
+    ...(['wait', 'wait', 'wait', 'truncate', 'delete', 'restart', 'crash'] as const),
   ),
   texts: fc.array(
     word.map((parts) => parts.join('')),
