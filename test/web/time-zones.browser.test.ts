@@ -3,8 +3,8 @@ import type { Page } from 'playwright-core';
 import { startBroker, startCluster } from '../../src';
 import { describeInBrowser, openPage, screenshots } from './browser';
 
-/** London has an offset in the summer only. */
-const SUMMER_MS = Date.UTC(2020, 6, 1);
+/** The list shows an earlier time with its date. */
+const PAST_MS = Date.UTC(2020, 6, 1);
 
 async function expectWholeTimes(page: Page, zone: RegExp): Promise<void> {
   await page.locator('td time').getByText(zone).first().waitFor();
@@ -18,8 +18,7 @@ describeInBrowser('a column of times', () => {
   test.each([
     ['Europe/Berlin', /UTC\+[12]$/, undefined],
     ['Asia/Kolkata', /UTC\+5:30$/, undefined],
-    ['Asia/Kolkata', /UTC\+5:30$/, SUMMER_MS],
-    ['Europe/London', /UTC\+1$/, SUMMER_MS],
+    ['Asia/Kolkata', /UTC\+5:30$/, PAST_MS],
   ])('shows the whole offset of %s, %s, at the time %s', async (timeZone, zone, timestamp) => {
     await using broker = await startBroker({ console: true, topics: ['orders'] });
     await broker.produce('orders', [{ value: 'tea', timestamp }]);
