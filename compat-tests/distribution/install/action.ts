@@ -45,7 +45,9 @@ export const actionCases: OwnBrokersSuite['cases'] = [
     run: () => {
       const settings = '# A comment\nnum.partitions=4\n\nmessage.max.bytes=5000\n';
       const inputs = { port: '0', topics: 'orders:6, events\nmails', settings };
-      return afterAction(inputs, { NODE_ENV: 'production' }, async (step) => {
+      // `npm run` passes on the `include=dev` of our .npmrc, which a user's job does not have.
+      const jobEnv = { NODE_ENV: 'production', npm_config_include: '' };
+      return afterAction(inputs, jobEnv, async (step) => {
         equal(step.exitCode, 0, step.stdout + step.stderr);
         const names = ['KAFKA_BOOTSTRAP_SERVERS', 'KAFKA_BROKERS', 'OTTLA_TOKEN', 'OTTLA_URL'];
         deepEqual(Object.keys(step.variables).sort(), names);
