@@ -99,7 +99,7 @@ describe('format', () => {
     const before = metaProperties();
     const again = await place.run(...command);
     expect(again).toMatchObject({ exitCode: 2, stdout: '' });
-    expect(again.stderr).toMatch(/is already formatted\. Use --ignore-formatted/);
+    expect(again.stderr).toMatch(/is already formatted\. Add --ignore-formatted/);
     const ignored = await place.run(...command, '--ignore-formatted');
     expect(ignored).toMatchObject({ exitCode: 0, stderr: '' });
     expect(metaProperties()).toBe(before);
@@ -108,7 +108,7 @@ describe('format', () => {
   test.each([
     ['two kinds of quorum', ['-s', '-N'], /use only one of --standalone/],
     ['no kind of quorum', [], /needs one of --standalone/],
-    ['an unknown feature', ['-s', '-f', 'bogus=1'], /Unsupported feature: bogus/],
+    ['an unknown feature', ['-s', '-f', 'bogus=1'], /--feature bogus is unknown/],
     ['an unknown release', ['-s', '-r', '9.9'], /--release-version 9\.9 is unknown/],
     ['an invalid controller', ['-I', 'me'], /contains 'me': use id@host:port/],
     ['an unknown option', ['-s', '--bogus'], /Unknown argument: bogus/],

@@ -48,7 +48,7 @@ export interface Row {
   readonly input?: string;
   /** What both must end with. The default is 0. */
   readonly exitCode?: number;
-  /** Parts of the output that may differ, such as ids and times. Needs the flag `g`. */
+  /** Parts of the output that may differ: ids, times and ottla's own words. Needs the flag `g`. */
   readonly varies?: RegExp;
   /** The order of the lines may differ, and so may the spaces at their start. */
   readonly isUnordered?: boolean;

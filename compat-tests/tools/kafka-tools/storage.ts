@@ -29,7 +29,10 @@ export const STORAGE: readonly Scenario[] = [
       { line: 'kafka-storage random-uuid', varies: /^\w[\w-]{21}$/gm },
       fails('kafka-storage info -c $DIR/$WHO.properties'),
       formats(`--ignore-formatted -t ${ID} -c $DIR/$WHO.properties`),
-      `kafka-storage format --cluster-id=${ID} --config=$DIR/$WHO.properties -g`,
+      {
+        line: `kafka-storage format --cluster-id=${ID} --config=$DIR/$WHO.properties -g`,
+        varies: /.+(?= already formatted)/g,
+      },
       fails(`kafka-storage format -t ${ID} -c $DIR/$WHO.properties`),
       { line: 'kafka-storage info --config $DIR/$WHO.properties', varies: /directory\.id=\S+/g },
       'kafka-storage format --cluster kraftCluster -c $DIR/$WHO-old.properties -r 3.9',

@@ -35,7 +35,7 @@ export function bootstrapFeatures(choice: FeatureChoice): BootstrapFeatures {
   for (const name of choice.features.keys()) {
     if (name !== METADATA_VERSION && !SUPPORTED_FEATURES.has(name)) {
       const names = [...SUPPORTED_FEATURES.keys()].join(', ');
-      throw new OperatorError(`Unsupported feature: ${name}. Supported features are: ${names}.`);
+      throw new OperatorError(`--feature ${name} is unknown: use one of ${names}.`);
     }
   }
   const levels = new Map<string, number>();
@@ -87,7 +87,7 @@ function chooseMetadataVersion({ releaseVersion, features }: FeatureChoice): Met
   const level = features.get(METADATA_VERSION);
   if (level !== undefined && releaseVersion !== undefined) {
     throw new OperatorError(
-      `Use --release-version instead of --feature ${METADATA_VERSION}=X to avoid ambiguity.`,
+      `Both --release-version and --feature set ${METADATA_VERSION}: remove one of them.`,
     );
   }
   if (releaseVersion !== undefined) {

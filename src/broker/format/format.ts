@@ -90,14 +90,12 @@ export async function formatDirs(
   const { empty, formatted, taken } = scanDirs(disk, options);
   const [already] = formatted;
   if (already !== undefined && !options.ignoreFormatted) {
-    throw new OperatorError(
-      `Log directory ${already} is already formatted. Use --ignore-formatted to ignore this ` +
-        'directory and format the others.',
-    );
+    // The entrypoint of the image apache/kafka and other scripts search for "already formatted".
+    throw new OperatorError(`${already} is already formatted. Add --ignore-formatted to skip it.`);
   }
   if (empty.length === 0) {
     return {
-      lines: ['All of the log directories are already formatted.'],
+      lines: ['Nothing to do: each log directory is already formatted.'],
       formatted: [],
       features,
     };

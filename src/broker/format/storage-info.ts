@@ -25,7 +25,7 @@ export function storageInfo(disk: Disk, dirs: readonly string[]): StorageInfo {
     try {
       const properties = readMetaProperties(disk, dir);
       if (properties === undefined) problems.push(`${dir} is not formatted.`);
-      else problems.push(...mismatches(first, properties));
+      else problems.push(...mismatches(dir, first, properties));
       first ??= properties;
     } catch (error) {
       const reason = (error as Error).message;
@@ -35,12 +35,15 @@ export function storageInfo(disk: Disk, dirs: readonly string[]): StorageInfo {
   return { lines: print(found, first, problems), hasProblems: problems.length > 0 };
 }
 
-function mismatches(first: MetaProperties | undefined, other: MetaProperties): string[] {
+function mismatches(dir: string, first: MetaProperties | undefined, own: MetaProperties): string[] {
   if (first === undefined) return [];
-  if (first.clusterId !== other.clusterId) {
-    return ['Mismatched cluster IDs between storage directories.'];
+  if (first.clusterId !== own.clusterId) {
+    return [
+      `${dir} has cluster.id ${own.clusterId}, but another directory has ${first.clusterId}.`,
+    ];
   }
-  return first.nodeId === other.nodeId ? [] : ['Mismatched node IDs between storage directories.'];
+  if (first.nodeId === own.nodeId) return [];
+  return [`${dir} has node.id ${own.nodeId}, but another directory has ${first.nodeId}.`];
 }
 
 function print(

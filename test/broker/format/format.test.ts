@@ -237,7 +237,7 @@ test('info lists directories that are formatted, missing, not log directories or
     '  /empty is not formatted.',
     '  /file is not a directory',
     '  /missing does not exist',
-    '  Mismatched node IDs between storage directories.',
+    '  /other has node.id 2, but another directory has 1.',
     '',
   ]);
   expect(storageInfo(machine.disk, ['/data']).hasProblems).toBe(false);
