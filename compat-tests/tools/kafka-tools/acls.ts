@@ -6,10 +6,16 @@ const A = 'kafka-acls $B';
 /** The original's order depends on the addresses of objects in memory. */
 const unordered = (line: string): Row => ({ line: `${A} ${line}`, isUnordered: true });
 
-/** After its message, the original prints a stack trace on standard output. */
+/** The reason is in other words, and the original adds a stack trace on standard output. */
 const refused = (line: string): Row => ({
   ...fails(`${A} ${line}`),
-  varies: /(?<=ACL command: [^\n]*)\n.*/gs,
+  varies: /(?<=ACL command: ).+/gs,
+});
+
+/** Masks the words of the question but not its ACLs, and why no answer can be read. */
+const unconfirmed = (line: string): Row => ({
+  ...fails(`${A} ${line}`),
+  varies: /^[^`\n]+|(?<=\)\n)[^`\n]+(?=`)|(?<=`)[^`\n]*(?=\(y\/n\))|(?<=ACL command: ).+/gs,
 });
 
 export const ACLS: readonly Scenario[] = [
@@ -46,11 +52,8 @@ export const ACLS: readonly Scenario[] = [
       `${A} --remove --force --topic $WHO- --resource-pattern-type prefixed`,
       `${A} --remove --force --allow-principal User:$WHO --cluster --operation IdempotentWrite`,
       unordered('--list --principal User:$WHO'),
-      {
-        ...fails(`${A} --remove --allow-principal User:$WHO --topic $WHO`),
-        varies: /(?<=ACL command: ).*/gs,
-      },
-      { ...fails(`${A} --remove --topic $WHO`), varies: /(?<=ACL command: ).*/gs },
+      unconfirmed('--remove --allow-principal User:$WHO --topic $WHO'),
+      unconfirmed('--remove --topic $WHO'),
       `${A} --list --topic $WHO`,
       refused('--add --allow-principal alice --topic a'),
       fails(`${A} --list --add`),

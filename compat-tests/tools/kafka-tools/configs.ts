@@ -2,6 +2,7 @@
 import { fails, given, type Scenario } from './compare';
 
 const C = 'kafka-configs $B';
+const AFTER_MISSING = /(?<=' doesn't exist).+/g;
 
 export const CONFIGS: readonly Scenario[] = [
   {
@@ -20,7 +21,7 @@ export const CONFIGS: readonly Scenario[] = [
         '--delete-config retention.ms',
       `${C} --describe --topic $WHO --all`,
       `${C} --describe --entity-type topics`,
-      `${C} --describe --topic missing`,
+      { line: `${C} --describe --topic missing`, varies: AFTER_MISSING },
       fails(`${C} --describe --topic missing --all`),
       fails(`${C} --alter --topic missing --add-config retention.ms=1`),
       fails(`${C} --alter --topic $WHO --add-config retention.ms=soon`),
@@ -30,12 +31,12 @@ export const CONFIGS: readonly Scenario[] = [
       `${C} --describe --entity-type brokers`,
       `${C} --describe --entity-type brokers --entity-default`,
       `${C} --describe --broker 1 --all`,
-      `${C} --describe --broker 7`,
+      { line: `${C} --describe --broker 7`, varies: AFTER_MISSING },
       `${C} --describe --broker-logger 1`,
       `${C} --alter --group $WHO --add-config consumer.session.timeout.ms=50000`,
       `${C} --describe --entity-type groups`,
       `${C} --describe --group $WHO --all`,
-      `${C} --describe --group missing`,
+      { line: `${C} --describe --group missing`, varies: AFTER_MISSING },
       `${C} --alter --client-metrics $WHO --add-config interval.ms=2000,match=[client_id=a]`,
       `${C} --describe --entity-type client-metrics`,
       fails(`${C} --describe`),

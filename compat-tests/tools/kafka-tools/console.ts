@@ -9,6 +9,7 @@ const FIRST = '--partition 0 --offset earliest';
 const properties = (option: string, pairs: string): string =>
   pairs.replace(/\S+/g, `--${option} $&`);
 const ALL = properties('formatter-property', 'print.key=true print.headers=true print.offset=true');
+const AFTER_DEPRECATED = /(?<=^Warning: \S+ is deprecated).+/gm;
 const SERIALIZATION = 'org.apache.kafka.common.serialization';
 
 /** Writes `aborted` and then `committed` to the topic `txn`, each in a transaction. */
@@ -30,10 +31,15 @@ export const CONSOLE: readonly Scenario[] = [
     isLong: true,
     files: { 'client.properties': 'client.id=me\n' },
     steps: [
-      { line: `${P} --topic $WHO --producer.config $DIR/client.properties`, input: 'ä\r\n\nb\tc' },
+      {
+        line: `${P} --topic $WHO --producer.config $DIR/client.properties`,
+        input: 'ä\r\n\nb\tc',
+        varies: AFTER_DEPRECATED,
+      },
       {
         line: `${P} --topic $WHO --compression-codec --property parse.key=true --sync`,
         input: 'k\tv\tw\n\t\n',
+        varies: AFTER_DEPRECATED,
       },
       {
         line:
@@ -41,6 +47,7 @@ export const CONSOLE: readonly Scenario[] = [
           properties('reader-property', 'parse.key=true parse.headers=TRUE key.separator== ') +
           properties('reader-property', 'null.marker=N ignore.error=true'),
         input: 'a:1,b:N,c,\tk=v=w\nN\tN=N\nplain\n',
+        varies: AFTER_DEPRECATED,
       },
       fails(`${P} --topic $WHO --reader-property parse.key=true`, 'before\tit\nwrong\nafter\tit\n'),
       { line: `${P} --topic $WHO`, input: `small\n${'x'.repeat(1_100_000)}\nlast\n` },
@@ -49,7 +56,11 @@ export const CONSOLE: readonly Scenario[] = [
       'kafka-get-offsets $B --topic $WHO',
       given('kafka-topics $B --create --topic apache-k --partitions 12'),
       given('kafka-topics $B --create --topic little-k --partitions 12'),
-      { line: `${P} --topic $WHO-k --property parse.key=true`, input: 'a\t\nb\t\nc\t\nd\t\na\t\n' },
+      {
+        line: `${P} --topic $WHO-k --property parse.key=true`,
+        input: 'a\t\nb\t\nc\t\nd\t\na\t\n',
+        varies: AFTER_DEPRECATED,
+      },
       'kafka-get-offsets $B --topic $WHO-k',
       { line: `${P} --topic a/b`, input: 'lost\n' },
       'kafka-console-producer --bootstrap-server localhost:1 --topic nothing',

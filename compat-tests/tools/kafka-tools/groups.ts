@@ -12,6 +12,12 @@ const LONG = 'a-name-that-is-longer-than-its-column';
 /** The members send no heartbeats, and must stay until the scenario ends. */
 const SESSION_MS = 1_800_000;
 
+// The parts of messages that ottla's tools for groups have in their own words.
+export const WARNING = /(?<=^Warn: ).+/gm;
+export const ERROR = /(?<=^Error: ).+/gm;
+export const AFTER_INACTIVE = /(?<= is inactive).+/g;
+export const STILL_SUBSCRIBED = /(?<=^Error: |GroupSubscribedToTopicException: ).+/gm;
+
 const TOPICS = [
   given('kafka-topics $B --create --topic orders --partitions 12'),
   given(`kafka-topics $B --create --topic ${LONG} --partitions 2`),
@@ -39,17 +45,20 @@ export const GROUPS: readonly Scenario[] = [
         ...['--to-earliest', '--to-latest', '--to-current', '--shift-by -1', '--shift-by 9'],
         ...['--to-datetime 2020-01-31T12:00:00.000', '--to-datetime 2999-01-31T12:00:00.000+01:00'],
         ...['--by-duration P1DT2H', '--by-duration PT0S'],
-      ].map((target) => `${RESET} --topic Events ${target} --dry-run`),
+      ].map((target) => ({ line: `${RESET} --topic Events ${target} --dry-run`, varies: WARNING })),
       `${RESET} --all-topics --to-earliest --export`,
       `${G} --reset-offsets --group one --group 'with space' --topic Events --to-earliest --export`,
       `${RESET} --from-file $DIR/one.csv --execute`,
       `${G} --describe --group $WHO --offsets --verbose`,
       `${G} --reset-offsets --all-groups --from-file $DIR/all.csv`,
-      `${G} --reset-offsets --group other --from-file $DIR/all.csv`,
+      { line: `${G} --reset-offsets --group other --from-file $DIR/all.csv`, varies: ERROR },
       `${RESET} --topic missing --to-earliest`,
       `${RESET} --topic Events:7 --to-earliest`,
       `${G} --delete-offsets --group $WHO --topic orders --topic ${LONG}:1`,
-      `${G} --delete-offsets --group $WHO --topic missing --topic orders:0,77`,
+      {
+        line: `${G} --delete-offsets --group $WHO --topic missing --topic orders:0,77`,
+        varies: ERROR,
+      },
       `${G} --delete-offsets --group missing --topic Events`,
       `${G} --describe --group $WHO`,
       `${G} --describe --group $WHO --members`,
@@ -100,8 +109,11 @@ export const GROUPS: readonly Scenario[] = [
         `${G} --describe --all-groups ${what} --verbose`,
       ]),
       `${G} --describe --group connect --group billing --members`,
-      `${G} --reset-offsets --group classic --group billing --topic Events --to-latest`,
-      `${G} --delete-offsets --group ${LONG} --topic Events`,
+      {
+        line: `${G} --reset-offsets --group classic --group billing --topic Events --to-latest`,
+        varies: AFTER_INACTIVE,
+      },
+      { line: `${G} --delete-offsets --group ${LONG} --topic Events`, varies: STILL_SUBSCRIBED },
       `${G} --delete --group classic --group $WHO`,
     ],
   },

@@ -2,6 +2,7 @@
 import { GroupClient, LONG_SESSIONS } from '../../../test/tools/console/groups-support';
 import type { LocalCluster } from '../../support/local-cluster';
 import { exitsLate, fails, given, type Scenario } from './compare';
+import { AFTER_INACTIVE, ERROR, STILL_SUBSCRIBED, WARNING } from './groups';
 
 const LONG = 'a-name-that-is-longer-than-its-column';
 const WHO = ['apache', 'little'];
@@ -12,7 +13,7 @@ const FEATURES = [
   DESCRIBE_FEATURES,
   `${F} upgrade --feature share.version=1 --feature streams.version=1 --feature group.version=1`,
   `${F} upgrade --release-version 4.2 --dry-run`,
-  `${F} upgrade --metadata 4.1`,
+  { line: `${F} upgrade --metadata 4.1`, varies: /(?<=flag is deprecated).+/g },
   fails(`${F} upgrade --feature share.version=3 --feature group.version=1`),
   fails(`${F} upgrade --feature share.version=0`),
   fails(`${F} downgrade --release-version 4.2 --dry-run`),
@@ -33,15 +34,19 @@ const SHARE_GROUPS = [
   `${CONSUME} --max-messages 4 --release ${SHOWN}`,
   `${CONSUME} --max-messages 4 --property print.delivery=true`,
   `${SHARE} --describe --group $WHO --verbose`,
-  ...['--to-offset 1', '--to-current', '--to-datetime 2999-01-31T12:00:00.000'].map(
-    (target) => `${RESET_SHARE} --topic jobs ${target} --dry-run`,
-  ),
+  ...['--to-offset 1', '--to-current', '--to-datetime 2999-01-31T12:00:00.000'].map((target) => ({
+    line: `${RESET_SHARE} --topic jobs ${target} --dry-run`,
+    varies: WARNING,
+  })),
   `${RESET_SHARE} --all-topics --to-latest --dry-run --export`,
   `${RESET_SHARE} --from-file $DIR/jobs.csv --execute`,
   `${CONSUME} --max-messages 3 ${AS_NUMBERS} --reject-message-on-error`,
   `${SHARE} --describe --group $WHO`,
   `${RESET_SHARE} --topic missing --to-latest --execute`,
-  `${SHARE} --reset-offsets --group consumers --topic jobs --to-latest --execute`,
+  {
+    line: `${SHARE} --reset-offsets --group consumers --topic jobs --to-latest --execute`,
+    varies: /Failed altering.+|Cannot reset.+/g,
+  },
   fails(`${RESET_SHARE} --topic jobs --to-latest`),
   exitsLate(`${SHARE} --reset-offsets --group ${LONG} --topic jobs --to-latest --execute`),
   fails(`${CONSUME} --command-property auto.offset.reset=earliest`),
@@ -67,14 +72,27 @@ const STREAMS_GROUPS = [
   fails(`${STREAMS} --describe --group missing`),
   `${RESET_STREAMS} --all-input-topics --shift-by 1 --execute`,
   `${RESET_STREAMS} --input-topic jobs --to-current --dry-run --export`,
-  `${RESET_STREAMS} --input-topic ${LONG} --to-latest --dry-run`,
+  { line: `${RESET_STREAMS} --input-topic ${LONG} --to-latest --dry-run`, varies: ERROR },
   exitsLate(`${RESET_STREAMS} --input-topic jobs --to-latest`),
-  `${STREAMS} --reset-offsets --group running --all-input-topics --to-latest --execute`,
-  `${RESET_STREAMS} --from-file $DIR/jobs.csv --execute --delete-internal-topic missing`,
+  {
+    line: `${STREAMS} --reset-offsets --group running --all-input-topics --to-latest --execute`,
+    varies: AFTER_INACTIVE,
+  },
+  {
+    line: `${RESET_STREAMS} --from-file $DIR/jobs.csv --execute --delete-internal-topic missing`,
+    varies: ERROR,
+  },
   `${STREAMS} --delete-offsets --group $WHO-app --all-input-topics`,
-  `${STREAMS} --delete-offsets --group running --input-topic jobs`,
-  `${STREAMS} --delete --group $WHO-app --group running --group consumers ` +
-    '--delete-all-internal-topics',
+  {
+    line: `${STREAMS} --delete-offsets --group running --input-topic jobs`,
+    varies: STILL_SUBSCRIBED,
+  },
+  {
+    line:
+      `${STREAMS} --delete --group $WHO-app --group running --group consumers ` +
+      '--delete-all-internal-topics',
+    varies: /(?<=IllegalArgumentException: ).+/g,
+  },
   'kafka-topics $B --list',
 ];
 

@@ -1,8 +1,14 @@
 /** The rows for `kafka-topics`. */
-import { fails, given, type Scenario } from './compare';
+import { fails, given, type Row, type Scenario } from './compare';
 
 const T = 'kafka-topics $B';
 const TOPIC_ID = /TopicId: \S+/g;
+
+/** The tool itself rejects the options, and ottla's gives the reason in its own words. */
+const invalid = (options: string): Row => ({
+  ...fails(`${T} --create --topic a ${options}`),
+  varies: /(?<=^Error while executing topic command : ).+/g,
+});
 
 export const TOPICS: readonly Scenario[] = [
   {
@@ -15,8 +21,12 @@ export const TOPICS: readonly Scenario[] = [
       `${T} --create --topic $WHO`,
       fails(`${T} --create --topic $WHO`),
       `${T} --create --if-not-exists --topic $WHO --partitions 1 --replication-factor 1`,
-      `${T} -create -topic=$WHO.x --partitions=3 --config retention.ms=1000 stray words ` +
-        "--config 'cleanup.policy = compact,delete' --config segment.ms=70000",
+      {
+        line:
+          `${T} -create -topic=$WHO.x --partitions=3 --config retention.ms=1000 stray words ` +
+          "--config 'cleanup.policy = compact,delete' --config segment.ms=70000",
+        varies: /(?<=^WARNING: Due to limitations in metric names, ).+/g,
+      },
       { line: `${T} --describe --topic $WHO.x`, varies: TOPIC_ID },
       `${T} --alter --topic $WHO.* --partitions 4`,
       fails(`${T} --alter --topic $WHO --partitions 2`),
@@ -32,14 +42,14 @@ export const TOPICS: readonly Scenario[] = [
       fails(
         `${T} --create --topic a --replication-factor 3 --command-config $DIR/short.properties`,
       ),
-      fails(`${T} --create --topic a --replication-factor 0`),
-      fails(`${T} --create --topic a --partitions -1`),
+      invalid('--replication-factor 0'),
+      invalid('--partitions -1'),
       fails(`${T} --create --topic a/b`),
       fails(`${T} --create --topic a --config unknown=1`),
       fails(`${T} --create --topic a --config retention.ms=soon`),
-      fails(`${T} --create --topic a --config retention.ms`),
-      fails(`${T} --create --topic a --replica-assignment 1:1`),
-      fails(`${T} --create --topic a --replica-assignment 1,1:2`),
+      invalid('--config retention.ms'),
+      invalid('--replica-assignment 1:1'),
+      invalid('--replica-assignment 1,1:2'),
       fails(`${T} --create --topic a --replica-assignment 1 --partitions 1`),
       fails(`${T} --alter --topic a --partitions 2 --config retention.ms=1`),
       fails(`${T} --create`),

@@ -99,6 +99,7 @@ export function formatReadyLines(
 
   if (isBroker(plan)) {
     lines.push(
+      // Testcontainers waits for the second sentence, and some shell scripts wait for both.
       `[BrokerLifecycleManager id=${nodeId}] The broker has been unfenced. Transitioning from ` +
         'RECOVERY to RUNNING. (kafka.server.BrokerLifecycleManager)',
       `[BrokerServer id=${nodeId}] Transition from STARTING to STARTED (kafka.server.BrokerServer)`,

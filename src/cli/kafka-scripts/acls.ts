@@ -1,5 +1,5 @@
 /**
- * `kafka-acls` lists, adds and removes ACLs. It prints the same lines as Kafka's script, but in a
+ * `kafka-acls` lists, adds and removes ACLs. It prints the result lines of Kafka's script, but in a
  * fixed order where Kafka's is arbitrary.
  */
 import { createInterface } from 'node:readline';
@@ -249,7 +249,8 @@ function parsePatterns(args: Arguments): ResourcePattern[] {
   const typeName = args.get('resource-pattern-type') ?? 'literal';
   const patternType = PATTERN_TYPES.find((type) => type === typeName.toLowerCase());
   if (patternType === undefined) {
-    throw new ToolError(`Cannot parse argument '${typeName}' of option resource-pattern-type`);
+    const choices = PATTERN_TYPES.join(', ');
+    throw new ToolError(`--resource-pattern-type must be one of ${choices}, not '${typeName}'.`);
   }
 
   const patterns: ResourcePattern[] = [];
@@ -304,9 +305,7 @@ function parsePrincipals(args: Arguments, option: string): string[] {
   const principals = getDistinctValues(args, option);
   for (const principal of principals) {
     if (!principal.includes(':')) {
-      throw new ToolError(
-        `expected a string in format principalType:principalName but got ${principal}`,
-      );
+      throw new ToolError(`--${option} '${principal}' has no type. Write User:${principal}.`);
     }
   }
   return principals;
@@ -327,11 +326,11 @@ function formatAcls(acls: readonly Acl[]): string[] {
 function formatRemovalQuestion({ pattern, entries }: AclChange): string {
   const filter = formatPattern(pattern);
   if (entries.length === 0) {
-    return `Are you sure you want to delete all ACLs for resource filter \`${filter}\`? (y/n)`;
+    return `Without a principal, this removes all ACLs of \`${filter}\`. Continue? (y/n)`;
   }
   return (
-    `Are you sure you want to remove ACLs: \n ${formatEntries(entries)}\n` +
-    ` from resource filter \`${filter}\`? (y/n)`
+    `This removes the following ACLs:\n ${formatEntries(entries)}\n` +
+    `Their resources match \`${filter}\`. Continue? (y/n)`
   );
 }
 

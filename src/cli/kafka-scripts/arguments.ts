@@ -139,7 +139,7 @@ export class Arguments {
   checkExcludes(name: string, conflicts: readonly string[]): void {
     const [conflict] = this.filterPresent(conflicts);
     if (!this.has(name) || conflict === undefined) return;
-    throw new UsageError(`Option "[${name}]" can't be used with option "[${conflict}]"`);
+    throw new UsageError(`--${name} cannot be combined with --${conflict}`);
   }
 
   /** Throws a UsageError if the option `name` appears without any of the `alternatives`. */

@@ -1,6 +1,6 @@
 /**
- * `kafka-configs` describes and changes the settings of topics, brokers and groups, with the same
- * output as Kafka's script. `client-configs.ts` handles quotas and passwords.
+ * `kafka-configs` describes and changes the settings of topics, brokers and groups, with the result
+ * lines of Kafka's script. `client-configs.ts` handles quotas and passwords.
  */
 import { Errors } from '../../protocol/errors';
 import {
@@ -112,9 +112,7 @@ async function runDescribe(
     const existingNames = await fetchNames();
     if (!existingNames.includes(selectedName)) {
       const label = toSingular(type);
-      return context.print(
-        `The ${label} '${selectedName}' doesn't exist and doesn't have dynamic config.`,
-      );
+      return context.print(`The ${label} '${selectedName}' doesn't exist. Check its name.`);
     }
   }
 

@@ -1,6 +1,6 @@
 /**
- * `kafka-features` shows and changes the levels of feature flags (KIP-584), with the same output as
- * Kafka's script. Init scripts call it to enable share groups or streams groups.
+ * `kafka-features` shows and changes the levels of feature flags (KIP-584), with the result lines
+ * of Kafka's script. Init scripts call it to enable share groups or streams groups.
  */
 import {
   defaultLevel,
@@ -139,7 +139,8 @@ async function runUpdate(
 ): Promise<number> {
   args.checkExcludes('release-version', ['feature', 'metadata']);
   if (args.has('metadata')) {
-    await context.print(' `metadata` flag is deprecated and may be removed in a future release.');
+    // Shell scripts filter out notices of deprecated options by their first words.
+    await context.print(' `metadata` flag is deprecated: --release-version sets all features.');
   }
 
   const levels = parseLevels(command, args);

@@ -1,13 +1,13 @@
 /**
- * Words errors as Kafka's Java client does. Some of Kafka's scripts print exceptions on standard
- * output, where users' shell scripts can search for them.
+ * Formats errors as exceptions of Kafka's Java client. Some of Kafka's scripts print exceptions on
+ * standard output, where users' shell scripts can search for them.
  */
 import { errorMessage } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
 import { ApiError, Errors, errorName } from '../../protocol/errors';
 import { isRetriableError, ResponseError } from '../../tools/admin/cluster-client';
 
-/** A tool cannot do its work. If the message reaches standard output, it is Kafka's. */
+/** A tool cannot do its work. Some tools also print the message on standard output. */
 export class ToolError extends Error {
   override readonly name = 'ToolError';
 }
@@ -15,9 +15,10 @@ export class ToolError extends Error {
 /** The Java package of Kafka's exceptions. */
 export const ERRORS_PACKAGE = 'org.apache.kafka.common.errors';
 
+/** Shell scripts recognize a missing topic by this sentence. */
 export const UNKNOWN_TOPIC_MESSAGE = 'This server does not host this topic-partition.';
 
-/** The Java client uses these if the response has only an error code. */
+/** The messages for responses that have only an error code. */
 const DEFAULT_MESSAGES: Readonly<Partial<Record<number, string>>> = {
   [Errors.UNKNOWN_TOPIC_OR_PARTITION]: UNKNOWN_TOPIC_MESSAGE,
   [Errors.TOPIC_AUTHORIZATION_FAILED]: 'Topic authorization failed.',
@@ -26,9 +27,7 @@ const DEFAULT_MESSAGES: Readonly<Partial<Record<number, string>>> = {
   [Errors.INVALID_GROUP_ID]: 'The group id is invalid.',
   [Errors.GROUP_ID_NOT_FOUND]: 'The group id does not exist.',
   [Errors.NON_EMPTY_GROUP]: 'The group is not empty.',
-  [Errors.GROUP_SUBSCRIBED_TO_TOPIC]:
-    'Deleting offsets of a topic is forbidden while the consumer group is ' +
-    'actively subscribed to it.',
+  [Errors.GROUP_SUBSCRIBED_TO_TOPIC]: 'The group still reads this topic. Stop its members first.',
   [Errors.TOPIC_DELETION_DISABLED]: 'Topic deletion is disabled.',
 };
 
@@ -45,13 +44,14 @@ export function extractError(result: ItemResult | undefined): ResponseError | un
 }
 
 /**
- * Returns what `getMessage()` of Java's exception would. `adminCall` is the method of Java's
+ * Returns the message of the exception, without its class. `adminCall` is the method of Java's
  * `Admin` that failed. Only the message of a timeout contains it.
  */
 export function formatJavaMessage(error: unknown, adminCall = ''): string {
   if (error instanceof ResponseError) {
     return error.brokerMessage ?? DEFAULT_MESSAGES[error.code] ?? error.message;
   }
+  // Shell scripts recognize an unreachable cluster by this sentence.
   if (isRetriableError(error)) return `Timed out waiting for a node assignment. Call: ${adminCall}`;
 
   const isLoginFailure = error instanceof ChannelError && error.failure === 'unauthenticated';

@@ -1,6 +1,6 @@
 /**
- * `kafka-topics` lists, creates, describes, extends and deletes topics. Its output and the messages
- * of its ToolErrors are Kafka's, word for word. `describe-topics.ts` formats `--describe`.
+ * `kafka-topics` lists, creates, describes, extends and deletes topics. Its result lines are those
+ * of Kafka's script. `describe-topics.ts` formats `--describe`.
  */
 import { type NodeId, type Uuid, ZERO_UUID } from '../../base/ids';
 import { MAX_REPLICATION_FACTOR } from '../../base/limits';
@@ -123,9 +123,10 @@ async function runCreate(args: Arguments, { connect, print, warn }: ToolContext)
     settings: parseSettings(args),
   };
   if (/[._]/.test(newTopic.topic)) {
+    // Init scripts remove this line with `grep -v`, by its words up to the comma.
     await print(
-      "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore " +
-        "('_') could collide. To avoid issues it is best to use either, but not both.",
+      `WARNING: Due to limitations in metric names, '${newTopic.topic}' would collide with a ` +
+        "topic whose name differs only in '.' and '_'.",
     );
   }
   checkCounts(newTopic);
@@ -144,10 +145,10 @@ async function runCreate(args: Arguments, { connect, print, warn }: ToolContext)
 function checkCounts({ replicationFactor = 1, partitions = 1 }: NewTopic): void {
   if (replicationFactor < 1 || replicationFactor > MAX_REPLICATION_FACTOR) {
     throw new ToolError(
-      `The replication factor must be between 1 and ${MAX_REPLICATION_FACTOR} inclusive`,
+      `--replication-factor must be from 1 to ${MAX_REPLICATION_FACTOR}, not ${replicationFactor}.`,
     );
   }
-  if (partitions < 1) throw new ToolError('The partitions must be greater than 0');
+  if (partitions < 1) throw new ToolError(`--partitions must be 1 or more, not ${partitions}.`);
 }
 
 async function runAlter(args: Arguments, { connect }: ToolContext): Promise<void> {
@@ -191,10 +192,7 @@ async function runList(args: Arguments, { connect, print }: ToolContext): Promis
 
 async function runDescribe(args: Arguments, { connect, print }: ToolContext): Promise<void> {
   if (args.has('if-exists') && args.has('topic') && args.has('topic-id')) {
-    await print(
-      'Only topic id will be used when both --topic and --topic-id are specified and topicId ' +
-        'is not Uuid.ZERO_UUID',
-    );
+    await print(`--topic has no effect unless --topic-id is ${ZERO_UUID}.`);
   }
 
   const client = await connect();
@@ -214,6 +212,7 @@ async function selectByPattern(client: ClusterClient, args: Arguments): Promise<
   const patternText = args.get('topic');
   const topics = await fetchTopics(client, args, patternText);
   if (patternText && topics.length === 0 && !args.has('if-exists')) {
+    // Shell scripts recognize a missing topic by "does not exist as expected".
     throw new ToolError(`Topic '${patternText}' does not exist as expected`);
   }
   return topics;
@@ -256,15 +255,17 @@ function parseReplicaAssignment(args: Arguments): NodeId[][] | undefined {
   if (firstReplicas === undefined) return undefined;
 
   for (const [partition, replicas] of assignment.entries()) {
-    const duplicates = new Set(replicas.filter((id, index) => replicas.indexOf(id) < index));
-    if (duplicates.size > 0) {
+    const duplicate = replicas.find((id, index) => replicas.indexOf(id) < index);
+    if (duplicate !== undefined) {
       throw new ToolError(
-        `Partition replica lists may not contain duplicate entries: ${[...duplicates].join(',')}`,
+        `--replica-assignment repeats broker ${duplicate} in partition ${partition}. ` +
+          'Each replica needs its own broker.',
       );
     }
     if (replicas.length !== firstReplicas.length) {
       throw new ToolError(
-        `Partition ${partition} has different replication factor: [${replicas.join(', ')}]`,
+        '--replica-assignment needs equally many brokers for each partition, but partition 0 ' +
+          `has ${firstReplicas.length} and partition ${partition} has ${replicas.length}.`,
       );
     }
   }
@@ -273,9 +274,8 @@ function parseReplicaAssignment(args: Arguments): NodeId[][] | undefined {
 
 function parseBrokerId(text: string): NodeId {
   const digits = text.trim();
-  // This is the message of Java's NumberFormatException.
-  if (!BROKER_ID.test(digits)) throw new ToolError(`For input string: "${digits}"`);
-  return Number(digits);
+  if (BROKER_ID.test(digits)) return Number(digits);
+  throw new ToolError(`--replica-assignment needs broker ids, as in 1:2,2:3, not '${digits}'.`);
 }
 
 /** Like Kafka, this rejects a value that is empty or contains an equals sign. */
@@ -284,10 +284,7 @@ function parseSettings(args: Arguments): Map<string, string> {
   for (const pair of args.getAll('config')) {
     const [name = '', value, ...extraParts] = pair.split('=');
     if (!value || extraParts.length > 0) {
-      throw new ToolError(
-        'requirement failed: Invalid topic config: all configs to be added must be in the ' +
-          'format "key=val".',
-      );
+      throw new ToolError(`--config ${name} needs one equals sign and a value: ${name}=VALUE.`);
     }
     settings.set(name.trim(), value.trim());
   }

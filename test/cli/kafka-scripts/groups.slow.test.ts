@@ -66,7 +66,7 @@ test.each([
 
 test.each([
   ['share', 'is not a share group'],
-  ['streams', 'is not a streams group'],
+  ['streams', "The streams group 'consumers' does not exist"],
 ] as const)('kafka-%s-groups lists and deletes no group of another kind', async (kind, reason) => {
   await CREATE.consumer('consumers');
   await CREATE[kind](kind);

@@ -43,6 +43,7 @@ export async function printDeprecations(
 ): Promise<void> {
   const options = [syntax.propertyOption, syntax.configOption, FORMATTER_PROPERTY];
   for (const { name, deprecatedName } of findDeprecatedOptions(args, options)) {
+    // Programs that read the messages from standard output skip this line by its exact text.
     await print(
       `Option --${deprecatedName} is deprecated and will be removed in a future version. ` +
         `Use --${name} instead.`,

@@ -103,10 +103,8 @@ export const PRODUCER: Tool = {
 async function printDeprecations(args: Arguments, print: Print): Promise<void> {
   const options = [SYNTAX.propertyOption, SYNTAX.configOption, READER_PROPERTY];
   for (const { name, deprecatedName } of findDeprecatedOptions(args, options)) {
-    await print(
-      `Warning: --${deprecatedName} is deprecated and will be removed in a future version. ` +
-        `Use --${name} instead.`,
-    );
+    // Shell scripts filter out this line by its words up to "deprecated".
+    await print(`Warning: --${deprecatedName} is deprecated. Its new name is --${name}.`);
   }
 }
 

@@ -1,6 +1,6 @@
 /**
  * `--delete` and `--delete-offsets` of the group tools. If a broker refuses one group or
- * partition, the others are still deleted, but a timeout ends the command. The messages are
+ * partition, the others are still deleted, but a timeout ends the command. The result lines are
  * Kafka's, which differ slightly between the three tools.
  */
 import type { TopicPartition } from '../../../base/ids';
@@ -42,8 +42,8 @@ interface OffsetDeletionResult {
 }
 
 /**
- * Finds the groups that are not empty or not of this kind, and maps each to the exception that
- * Kafka prints. The tool must check this, because a DeleteGroups request deletes any kind of group.
+ * Finds the groups that are not empty or not of this kind, and maps each to the exception to
+ * print. The tool must check this, because a DeleteGroups request deletes any kind of group.
  */
 export async function findUndeletableGroups(
   client: ClusterClient,
@@ -66,7 +66,7 @@ function formatNotFound(kind: 'share' | 'streams', group: string): string {
   if (kind === 'share') {
     return `${ERRORS_PACKAGE}.GroupIdNotFoundException: Group '${group}' is not a share group.`;
   }
-  const message = `Group '${group}' does not exist or is not a streams group.`;
+  const message = `The streams group '${group}' does not exist. --list shows those that do.`;
   return `java.lang.IllegalArgumentException: ${message}`;
 }
 
@@ -145,7 +145,7 @@ export async function deleteCommittedOffsets(
   } else {
     deletions = outcome.map((result) => ({ ...result, error: extractError(result) }));
     summary = deletions.some(({ error }) => error !== undefined)
-      ? formatError('Encountered some partition-level error, see the follow-up details.')
+      ? formatError('Not all offsets were deleted. The column STATUS has the reasons.')
       : `Request succeeded for deleting offsets from group ${group}.`;
   }
   await print(summary, '', ...formatOffsetDeletions([...failedTopics, ...deletions]));

@@ -37,7 +37,7 @@ type Planner = (client: ClusterClient, group: string) => Promise<Plan>;
 const DATE_TIME = /^(?<localTime>[\d-]+T[\d:.]+)(?<zone>Z|[+-][\d:]+)?$/;
 
 /**
- * Parses the options, and returns a function that plans the reset of one group and prints Kafka's
+ * Parses the options, and returns a function that plans the reset of one group and prints
  * warnings about it. Throws a UsageError if an option or the file is invalid.
  */
 export function createPlanner(kind: GroupKind, args: Arguments, print: Print): Planner {
@@ -48,7 +48,8 @@ export function createPlanner(kind: GroupKind, args: Arguments, print: Print): P
 function createFilePlanner(rows: readonly ResetRow[], print: Print): Planner {
   return async (client, group) => {
     const groupRows = rows.filter((row) => row.group === group);
-    if (groupRows.length === 0) await print(formatError(`No reset plan for group ${group} found.`));
+    if (groupRows.length === 0)
+      await print(formatError(`The file has no line for group ${group}.`));
 
     const topicPlans: Plan[] = [];
     for (const topicRows of groupBy(groupRows, ({ topic }) => topic).values()) {
@@ -88,13 +89,15 @@ function createPositionPlanner(kind: GroupKind, args: Arguments, print: Print): 
     });
 
     // A streams group can be reset only in partitions in which it already has an offset.
-    if (kind === 'streams' && plan.some(({ committed }) => committed === null)) {
-      await print(formatError(`One or more topics are not part of the group '${group}'.`));
+    const unreadPartition = plan.find(({ committed }) => committed === null);
+    if (kind === 'streams' && unreadPartition !== undefined) {
+      const name = toPartitionName(unreadPartition);
+      await print(formatError(`The group '${group}' is not reset: it has no offset in ${name}.`));
       return [];
     }
     if (args.has('to-current')) return plan.map(keepCommittedOffset);
     if (position.kind === 'relative') checkCanShift(plan);
-    if (position.kind === 'timestampMs') await warnOfEmptyPartitions(plan, print);
+    if (position.kind === 'timestampMs') await warnOfMovesToEnd(plan, print);
     return plan;
   };
 }
@@ -126,15 +129,12 @@ function checkCanShift(plan: Plan): void {
   }
 }
 
-/** Kafka calls a partition empty if it has no record at or after the requested time. */
-async function warnOfEmptyPartitions(plan: Plan, print: Print): Promise<void> {
+/** A mistake in the time or its zone would otherwise skip all records unnoticed. */
+async function warnOfMovesToEnd(plan: Plan, print: Print): Promise<void> {
   for (const { topic, partition, newLag } of sortLikeHashMap(plan, hashPartition)) {
     if (newLag > 0) continue;
-    await print(
-      '',
-      `Warn: Partition ${partition} from topic ${topic} is empty. ` +
-        'Falling back to latest known offset.',
-    );
+    const name = toPartitionName({ topic, partition });
+    await print('', `Warn: ${name} has no record since that time, so its new offset is its end.`);
   }
 }
 
@@ -178,7 +178,7 @@ function parseIsoDurationMs(text: string): number {
   throw new UsageError(`--by-duration needs a duration such as P1DT2H30M, not '${text}'`);
 }
 
-/** Fetches the partitions. Rejects with Kafka's message if a topic or partition does not exist. */
+/** Fetches the partitions. Rejects with a ToolError if a topic or partition does not exist. */
 async function fetchSelectedPartitions(
   client: ClusterClient,
   selections: readonly TopicSelection[],

@@ -1,5 +1,5 @@
 /**
- * `--reset-offsets` of the three group tools: its options, the commit and the output, which is
+ * `--reset-offsets` of the three group tools: its options, the commit and the table, which is
  * Kafka's. `reset-plan.ts` computes the new offsets.
  */
 import { ApiError, Errors } from '../../../protocol/errors';
@@ -79,10 +79,10 @@ async function commitOffsets(
     if (!(error instanceof ApiError)) throw error;
 
     const names = rows.map(toPartitionName).join(', ');
-    const message = `Failed altering group offsets for the following partitions: [${names}]`;
+    const message = `Cannot reset the group '${group}' in ${names}.`;
     if (kind === 'share') throw new ToolError(`${formatJavaMessage(error)} ${message}`);
     if (error.code === Errors.GROUP_ID_NOT_FOUND || error.code === Errors.UNKNOWN_MEMBER_ID) {
-      throw new ToolError(message);
+      throw new ToolError(`${message} It has members, or it is not a ${kind} group.`);
     }
     throw error;
   }
@@ -90,9 +90,10 @@ async function commitOffsets(
 
 /** Formats the error for a group that cannot be reset because it has members. */
 export function formatActiveGroupError(group: string, state: string): string {
+  // The exit code is 0, so shell scripts recognize the refusal by the first sentence.
   return formatError(
-    `Assignments can only be reset if the group '${group}' is inactive, ` +
-      `but the current state is ${state}.`,
+    `Assignments can only be reset if the group '${group}' is inactive. ` +
+      `It is ${state}, so stop its members first.`,
   );
 }
 

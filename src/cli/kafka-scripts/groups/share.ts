@@ -1,6 +1,6 @@
 /**
  * `kafka-share-groups` lists, describes and deletes share groups (KIP-932), and changes their start
- * offsets. Its messages, column widths and exit codes are those of Kafka's script.
+ * offsets. Its result lines, column widths and exit codes are those of Kafka's script.
  */
 import { type ClusterClient, isRequestError } from '../../../tools/admin/cluster-client';
 import { listSharePartitions } from '../../../tools/admin/group-offsets';

@@ -1,6 +1,6 @@
 /**
  * `kafka-streams-groups` lists, describes and deletes streams groups (KIP-1071), changes their
- * offsets and deletes their internal topics. Its output and exit codes are those of Kafka's script.
+ * offsets and deletes their internal topics. Its result lines and exit codes are Kafka's.
  */
 import {
   type ClusterClient,
@@ -52,9 +52,10 @@ const INTERNAL_TOPIC_SUFFIXES = [
   /-KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\d+-topic$/,
 ];
 
-type TopicFailure =
-  | { readonly kind: 'missing'; readonly topic: string }
-  | { readonly kind: 'failed'; readonly topic: string; readonly exception: string };
+interface TopicFailure {
+  readonly topic: string;
+  readonly reason: string;
+}
 
 export const STREAMS_GROUPS: Tool = {
   summary: 'lists, describes and deletes streams groups, and changes their offsets',
@@ -173,11 +174,7 @@ async function deleteTopicsAfterReset(
   const [failure] = await deleteTopics(client, topics);
   if (failure === undefined) return;
 
-  const message =
-    failure.kind === 'failed'
-      ? `Deleting internal topics for group '${group}' failed due to ${failure.exception}`
-      : `Deleting internal topics for group '${group}' failed because the topics do not exist.`;
-  await print(formatError(message));
+  await print(formatError(`Cannot delete '${failure.topic}' after the reset: ${failure.reason}`));
 }
 
 function createDeleteAction(args: Arguments, print: Print): GroupAction {
@@ -215,13 +212,11 @@ async function deleteTopicsOfGroups(
   }
 
   if (failures.length > 0) {
-    const lines = failures.map((failure) => {
-      const reason = failure.kind === 'failed' ? failure.exception : 'the topic does not exist';
-      return `* The topic '${failure.topic}' could not be deleted due to: ${reason}`;
-    });
+    const lines = failures.map(({ topic, reason }) => `* Cannot delete '${topic}': ${reason}`);
     await print('Deletion of some associated internal topics failed:', ...lines);
   } else if (groupsWithTopics.length > 0) {
     const names = groupsWithTopics.map((group) => `'${group}'`).join(', ');
+    // The exit code is 0 after a failure too, so shell scripts need this result line.
     await print(
       `Deletion of associated internal topics of the streams groups (${names}) was successful.`,
     );
@@ -250,8 +245,8 @@ async function planTopicDeletion(
       internalTopics.push(topic);
     } else {
       const message =
-        `The internal topic '${topic}' is not inferred as internal ` +
-        `and thus will not be deleted with the group '${group}'.`;
+        `The topic '${topic}' stays, because Kafka Streams has not named it for the group ` +
+        `'${group}'. If nothing else uses it, delete it with kafka-topics.`;
       await print(formatError(message));
     }
   }
@@ -273,10 +268,9 @@ async function deleteTopics(
   for (const topic of topics) {
     const outcome = await catchRequestError(() => client.retry(() => deleteTopic(client, topic)));
     if (outcome === false) {
-      failures.push({ kind: 'missing', topic });
+      failures.push({ topic, reason: 'the topic does not exist' });
     } else if (isRequestError(outcome)) {
-      const exception = formatJavaException(outcome, 'deleteTopics');
-      failures.push({ kind: 'failed', topic, exception });
+      failures.push({ topic, reason: formatJavaException(outcome, 'deleteTopics') });
     }
   }
   return failures;
