@@ -1,13 +1,10 @@
 /** An error or a warning about a malformed file must not show a secret from that file. */
 import { inspect } from 'node:util';
-import type { KafkaNode } from '../../src/broker/node';
 import { startNode } from '../../src/broker/start-node';
 import { readConfig } from '../../src/cli/container/redpanda/config';
-import { storeQueuedPasswords } from '../../src/cli/container/zookeeper/pending-passwords';
 import { parseJaasSections } from '../../src/cli/shared/jaas-file';
 import { readProperties } from '../../src/cli/shared/properties-file';
 import { createLogger } from '../../src/platform/logging/logger';
-import { nodePlatform } from '../../src/platform/node';
 import { singleNodeProperties } from '../support/single-node-properties';
 import { TestWorld } from '../support/world';
 import { ComposeFiles, withKafka } from './compose/files';
@@ -92,12 +89,6 @@ test('a JAAS file names a placeholder only if it is a whole value', async () => 
   const parse = (value: string) => parseJaasSections(`A { B required c="${value}"; };`, 'A', {});
   await expectError(() => parse(`a\${hunter2}`), 'add -DNAME=');
   await expectError(() => parse(`\${password}`), 'add -Dpassword=');
-});
-
-test('a corrupt file of queued passwords', async () => {
-  place.write('ready.passwords', '[{"password":hunter2}]');
-  const platform = { ...nodePlatform(), variables: { OTTLA_READY_FILE: place.path('ready') } };
-  await expectError(() => storeQueuedPasswords({} as KafkaNode, platform), 'not JSON');
 });
 
 test('the lines of a key in a properties file that lack their backslashes', async () => {

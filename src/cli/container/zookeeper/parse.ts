@@ -27,7 +27,7 @@ export function parseClusters(text: string): Cluster[] | undefined {
   return Array.isArray(clusters) && clusters.every(isCluster) ? clusters : undefined;
 }
 
-export function tryParseJson(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

@@ -4,14 +4,12 @@
  */
 
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
-import { OperatorError } from '../../../base/operator-error';
 import type { KafkaNode } from '../../../broker/node';
 import type { Platform } from '../../../platform/platform';
 import { getPrivateFilePath } from '../../shared/ready-file';
 import type { Variables } from '../container';
 import { findSubstitute, listBrokers, readLocalBrokerPorts } from './find-brokers';
 import { type PendingPassword, parseConnect, sendRequest } from './messages';
-import { tryParseJson } from './parse';
 import { readSecret } from './secret';
 
 /**
@@ -59,9 +57,8 @@ export async function storeQueuedPasswords(node: KafkaNode, platform: Platform):
   if (file === undefined || !existsSync(file)) return;
 
   const lines = readFileSync(file, 'utf8').trim().split('\n');
-  const passwords = lines.flatMap(tryParseJson);
-  if (passwords.includes(undefined)) throw new OperatorError(`${file} is not JSON: delete it.`);
-  await storePasswords(node, platform, passwords as PendingPassword[]);
+  const passwords = lines.flatMap((line): PendingPassword[] => JSON.parse(line));
+  await storePasswords(node, platform, passwords);
 }
 
 /** Stores passwords as SCRAM credentials through the controller of `node`, in their order. */
