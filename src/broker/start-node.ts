@@ -52,7 +52,7 @@ function warnOfIgnoredSettings(settings: Settings, log: Logger): void {
   }
   for (const name of unknownNames) {
     // A password or a line of a PEM key that stands alone in a properties file becomes a name.
-    if (/^=?$/.test(properties.get(name) ?? '')) {
+    if (!name.includes('.') && /^=?$/.test(properties.get(name) ?? '')) {
       const fix = 'Remove that line, or end the line before it with a backslash.';
       log.warnOncePerMinute('unknown setting without a value', { fix });
     } else {

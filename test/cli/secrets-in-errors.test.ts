@@ -92,7 +92,8 @@ test('a JAAS file names a placeholder only if it is a whole value', async () => 
 });
 
 test('the lines of a key in a properties file that lack their backslashes', async () => {
-  const file = place.file('ssl.keystore.key=\nhunter2\nhunter3=\nhunter4==', 'server.properties');
+  const text = 'ssl.keystore.key=\nhunter2\nhunter3=\nhunter4==\nmistyped.setting=';
+  const file = place.file(text, 'server.properties');
   const properties = new Map([...singleNodeProperties('one'), ...readProperties(file)]);
   const lines: string[] = [];
   const log = createLogger((_level, event, fields) => lines.push(`${event} ${inspect(fields)}`));
@@ -100,5 +101,6 @@ test('the lines of a key in a properties file that lack their backslashes', asyn
   const platform = { ...world.machine('one'), log };
   await world.outcome(startNode({ platform, properties, localHost: () => 'one' }));
   expect(lines.join()).toContain('unknown setting without a value');
+  expect(lines.join()).toContain('mistyped.setting');
   expect(lines.join()).not.toContain('hunter');
 });
