@@ -54,7 +54,7 @@ export function alterUserScramCredentials(
       if (image.scramByKey.has(scramKey(type, name))) {
         return metadataRecord('RemoveUserScramCredentialRecord', 0, { name, mechanism: type });
       }
-      // Canonical's Kafka charms look for "delete a user credential that does not exist".
+      // Canonical's Kafka charms look for the words from "delete" to "exist".
       const message = `Cannot delete a user credential that does not exist (${mechanismName}).`;
       return rejected('RESOURCE_NOT_FOUND', message);
     });
