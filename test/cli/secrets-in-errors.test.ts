@@ -87,7 +87,7 @@ test.each([
 
 test('a JAAS file names a placeholder only if it is a whole value', async () => {
   const parse = (value: string) => parseJaasSections(`A { B required c="${value}"; };`, 'A', {});
-  await expectError(() => parse(`a\${hunter2}`), 'add -DNAME=');
+  await expectError(() => parse(`a\${hunter2}`), 'add -D with its name');
   await expectError(() => parse(`\${password}`), 'add -Dpassword=');
 });
 

@@ -91,11 +91,10 @@ function expandSystemProperties(login: string, variables: Variables): string {
     const value = systemProperties.get(name);
     if (value === undefined) {
       // Inside a longer value, the name can be a part of a password.
-      const label = login.includes(`"${placeholder}"`) ? name : 'NAME';
-      throw new ExitError(
-        USAGE,
-        `ottla: the JAAS file has \${${label}}: add -D${label}=… to KAFKA_OPTS.`,
-      );
+      const problem = login.includes(`"${placeholder}"`)
+        ? `the JAAS file has ${placeholder}: add -D${name}=…`
+        : `a value in the JAAS file has a placeholder: for each \${…}, add -D with its name`;
+      throw new ExitError(USAGE, `ottla: ${problem} to KAFKA_OPTS.`);
     }
     // The value becomes part of a quoted string.
     return value.replace(/["\\]/g, '\\$&');
