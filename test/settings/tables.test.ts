@@ -74,7 +74,7 @@ describe('topic settings', () => {
       '1:2,x',
       'Invalid value [1:2, x] for configuration leader.replication.throttled.replicas: Write partition:broker pairs, like 0:1,1:2, or only * for all replicas',
     ],
-  ])('%s=%s is rejected with Kafka’s message', (name, value, message) => {
+  ])('%s=%s is rejected with its reason', (name, value, message) => {
     expect(topic({ [name]: value })).toBe(message);
   });
 

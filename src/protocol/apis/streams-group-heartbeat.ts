@@ -4,7 +4,7 @@ import { Endpoint, KeyValue, TaskIds, TaskOffset, TopicInfo } from './shared/str
 
 const Status = {
   statusCode: int8,
-  statusDetail: string,
+  statusDetail: truncatedString,
 };
 const TopicPartition = {
   topic: string,

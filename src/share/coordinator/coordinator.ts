@@ -88,7 +88,7 @@ const TOO_MANY_BATCHES = error(
   `A share partition can have at most ${MAX_STATE_BATCHES} state batches.`,
 );
 const negative = (field: string) =>
-  error(Errors.INVALID_REQUEST, `The ${field} cannot be a negative number.`);
+  error(Errors.INVALID_REQUEST, `The ${field} is negative. Send 0 or more.`);
 const UNINITIALIZED = error(
   Errors.INVALID_REQUEST,
   'The share partition has no state yet: send InitializeShareGroupState first.',

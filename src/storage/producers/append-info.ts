@@ -345,22 +345,22 @@ function checkSequence(
     // From transaction version 2 on every transaction starts with sequence 0.
     const isUnknown = (current?.batches.length ?? 0) === 0;
     if (supportsEpochBump && isUnknown && baseSequence !== 0) {
-      return outOfOrderSequence(next, epoch, baseSequence, -1);
+      return outOfOrderSequence(next, epoch, baseSequence, 0);
     }
     if (baseSequence > lowestSequence) {
-      return outOfOrderSequence(next, epoch, baseSequence, lowestSequence - 1);
+      return outOfOrderSequence(next, epoch, baseSequence, lowestSequence);
     }
   }
   if (current === undefined || current.producerEpoch === batch.NO_PRODUCER_EPOCH) return undefined;
   if (epoch !== next.producerEpoch) {
-    return baseSequence === 0 ? undefined : outOfOrderSequence(next, epoch, baseSequence, -1);
+    return baseSequence === 0 ? undefined : outOfOrderSequence(next, epoch, baseSequence, 0);
   }
   const last =
     lastSequenceOf(next) ?? (epoch === current.producerEpoch ? lastSequenceOf(current) : undefined);
   const expected = last === undefined || last === batch.MAX_SEQUENCE ? 0 : last + 1;
   return baseSequence === expected
     ? undefined
-    : outOfOrderSequence(next, epoch, baseSequence, expected - 1);
+    : outOfOrderSequence(next, epoch, baseSequence, expected);
 }
 
 const rejected = (errorCode: number, message: string): AppendRejection => ({
@@ -380,12 +380,12 @@ const outOfOrderSequence = (
   state: ProducerStateEntry,
   epoch: ProducerEpoch,
   baseSequence: number,
-  lastSequence: number,
+  expected: number,
 ): AppendRejection =>
   rejected(
     Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
     `Producer ${state.producerId} sent sequence ${baseSequence} in epoch ${epoch}, ` +
-      `but this partition expects ${lastSequence + 1}.`,
+      `but this partition expects ${expected}.`,
   );
 
 const notTransactional = (state: ProducerStateEntry): AppendRejection =>

@@ -192,10 +192,12 @@ describe('Metadata', () => {
     ]);
     expect(errorName(topics[1]?.errorCode ?? 0)).toBe('UNKNOWN_TOPIC_ID');
     await expect(metadata(node, ids, 11)).rejects.toThrow(
-      /version 11 needs the name of each topic/,
+      /Version 11 of this request needs the name of each topic/,
     );
     const both = [{ name: 't', topicId: id }];
-    await expect(metadata(node, both, 10)).rejects.toThrow(/needs Metadata version 12, not 10/);
+    await expect(metadata(node, both, 10)).rejects.toThrow(
+      /needs version 12 of this request, not 10/,
+    );
   });
 
   test('a partition without a leader has an error code and lists its offline replicas', async () => {

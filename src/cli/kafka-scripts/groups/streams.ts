@@ -245,7 +245,7 @@ async function planTopicDeletion(
       internalTopics.push(topic);
     } else {
       const message =
-        `The topic '${topic}' stays, because Kafka Streams has not named it for the group ` +
+        `The topic '${topic}' stays, because its name is not that of an internal topic of ` +
         `'${group}'. If nothing else uses it, delete it with kafka-topics.`;
       await print(formatError(message));
     }

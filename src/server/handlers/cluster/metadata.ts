@@ -128,11 +128,11 @@ function requestedTopics(
   const ids = new Set<Uuid>();
   for (const { name, topicId } of topics) {
     if (apiVersion < 12 && name === null) {
-      const message = `Metadata version ${apiVersion} needs the name of each topic.`;
+      const message = `Version ${apiVersion} of this request needs the name of each topic.`;
       throw new ApiError(Errors.INVALID_REQUEST, message);
     }
     if (apiVersion < 12 && topicId !== ZERO_UUID) {
-      const message = `A lookup by topic id needs Metadata version 12, not ${apiVersion}.`;
+      const message = `A lookup by topic id needs version 12 of this request, not ${apiVersion}.`;
       throw new ApiError(Errors.INVALID_REQUEST, message);
     }
     if (topicId !== ZERO_UUID) ids.add(topicId);

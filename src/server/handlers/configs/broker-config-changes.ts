@@ -251,6 +251,7 @@ function fixedListenerProblem(
 
 function threadsProblem(name: string, before: number, after: number): string | undefined {
   if (before === after) return undefined;
+  if (before === 0) return `${name} is 0: change it in the properties and restart.`;
   const [min, max] = [Math.max(1, Math.floor(before / 2)), before * 2];
   if (after >= min && after <= max) return undefined;
   return `${name} cannot go from ${before} to ${after} in one step: choose ${min} to ${max}.`;
