@@ -52,6 +52,13 @@ test('git sees no file of a start that has failed on a busy port', async () => {
   await expectHiddenFromGit('ottla-data');
 });
 
+test("a start that refuses a directory with the user's files does not hide them", async () => {
+  mkdirSync(place.path('ottla-data'));
+  place.write('ottla-data/notes.txt', '');
+  expect(await place.run('start', ...ANY_PORT)).toMatchObject({ exitCode: 2 });
+  expect(listGitignores()).toEqual([]);
+});
+
 test('git sees no file of ottla cluster', async () => {
   await place.cluster('--nodes', '1', ...ANY_PORT);
   await expectHiddenFromGit('ottla-cluster');

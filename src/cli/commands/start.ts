@@ -42,12 +42,15 @@ export async function runStart(flags: StartFlags): Promise<void> {
   const signals = stopOnSignals();
   if (flags['stop-at-eof']) stopAtEof(signals);
   const usesDefaultDir = setups.flat().some((setup) => setup.usesDefaultDir);
-  const deployment = await startAndKeepAlive(() => runNodes(setups, options, platform))
-    .catch(rethrowWithFlags)
-    .finally(() => {
-      // A start that fails, for example on a busy port, can also leave files.
-      if (usesDefaultDir) writeGitignore(DEFAULT_DIR, platform.log);
-    });
+  const createsDefaultDir = usesDefaultDir && !existsSync(DEFAULT_DIR);
+  const deployment = await startAndKeepAlive(() => runNodes(setups, options, platform)).catch(
+    (error) => {
+      // A failed start can leave files too, but a directory that it has refused may be the user's.
+      if (createsDefaultDir) writeGitignore(DEFAULT_DIR, platform.log);
+      return rethrowWithFlags(error);
+    },
+  );
+  if (usesDefaultDir) writeGitignore(DEFAULT_DIR, platform.log);
   exitOnFailure(deployment);
 
   if (setups.flat().length === 1) {
