@@ -1,7 +1,9 @@
 /** An error or a warning about a malformed file must not show a secret from that file. */
 import { inspect } from 'node:util';
 import { startNode } from '../../src/broker/start-node';
+import { readEnvironment } from '../../src/cli/compose/fields';
 import { readConfig } from '../../src/cli/container/redpanda/config';
+import { translate } from '../../src/cli/container/translate';
 import { parseJaasSections } from '../../src/cli/shared/jaas-file';
 import { readProperties } from '../../src/cli/shared/properties-file';
 import { createLogger } from '../../src/platform/logging/logger';
@@ -55,7 +57,7 @@ describe.each([
 
 test('the error for a wrong indentation has the reason and the position', async () => {
   await expect(place.read('a:\n    b: 1\n  c: 2')).rejects.toThrow(
-    'line 3, column 1: All mapping items must start at the same column.',
+    'compose.yaml: line 3, column 1: All mapping items must start at the same column.',
   );
 });
 
@@ -63,6 +65,18 @@ test('an item of environment that YAML reads as a map', async () => {
   const file = 'services: { kafka: { environment: [PASSWORD=hunter2: a] } }';
   await expectError(() => place.read(file), 'PASSWORD in environment must be');
 });
+
+test.each([[['KAFKA_SSL_KEY_PASSWORD: hunter2==']], [{ 'KAFKA_SSL_KEY_PASSWORD=hunter2': 'a' }]])(
+  'the environment %j, which has the wrong separator',
+  (environment) => {
+    const lines: string[] = [];
+    const log = createLogger((_level, _event, fields) => lines.push(inspect(fields)));
+    const variables = readEnvironment(environment) as Record<string, string>;
+    translate({ variables, locate: (path) => path }, log);
+    expect(lines.join()).toContain('KAFKA_SSL_KEY_PASSWORD…');
+    expect(lines.join()).not.toContain('hunter');
+  },
+);
 
 test.each(['a$hunter2', `a\${hunter2}`])('the password %s refers to a variable', async (value) => {
   const { notes } = await place.read(withKafka({ environment: { KAFKA_SSL_KEY_PASSWORD: value } }));

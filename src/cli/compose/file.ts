@@ -86,7 +86,7 @@ function readServicesAtDepth(path: string, shellVariables: Variables, depth: num
   if (depth > MAX_DEPTH) throw new Error('the compose files include each other.');
   const dotEnvPath = join(dirname(path), '.env');
   const dotEnv = existsSync(dotEnvPath) ? readEnvFile(dotEnvPath, shellVariables) : {};
-  const file = parseFile(path, { ...dotEnv, ...shellVariables });
+  const file = parseFile(path, { ...dotEnv, ...shellVariables }, depth === 0);
 
   const services = listIncludedPaths(file).flatMap((includedPath) =>
     readServicesAtDepth(includedPath, file.hostVariables, depth + 1),
@@ -101,14 +101,15 @@ function readServicesAtDepth(path: string, shellVariables: Variables, depth: num
   return services;
 }
 
-function parseFile(path: string, hostVariables: Variables): ComposeFile {
+function parseFile(path: string, hostVariables: Variables, isMainFile = false): ComposeFile {
   const text = readFileSync(path, 'utf8');
   try {
     // A repeated key is no reason to reject the file. Its last value counts.
     const document = parseYaml(text, { merge: true, uniqueKeys: false });
     return { path, topLevel: readMap('the file', document), hostVariables };
   } catch (error) {
-    // The file can be one that another includes or extends.
+    // The caller's message names only the main file, and not those that it includes or extends.
+    if (isMainFile) throw error;
     throw new Error(`in ${path}, ${errorMessage(error)}`, { cause: error });
   }
 }

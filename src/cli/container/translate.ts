@@ -203,7 +203,8 @@ function dropUnknownVariables(
   }
 
   log.warn('variables are ignored, because Kafka 4 has no such settings', {
-    variables: unknownVariables.map(({ variable }) => variable),
+    // After a typo such as `- 'NAME: value='`, the name contains the value.
+    variables: unknownVariables.map(({ variable }) => variable.replace(/[:=\s].*/s, '…')),
   });
   for (const { setting } of unknownVariables) properties.delete(setting);
 }

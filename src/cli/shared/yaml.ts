@@ -32,7 +32,8 @@ export function parseYaml(text: string, options?: ParseOptions & SchemaOptions):
     },
     // A password that starts with `*` is an alias, whose name `toJS` would report.
     Alias(_key, { source, range }) {
-      if (!nodesByAnchor.has(source)) throw createError(`Unknown alias. ${ADVICE}`, range?.[0]);
+      const reason = 'Unknown alias. Define its anchor first, or quote a value that starts with *';
+      if (!nodesByAnchor.has(source)) throw createError(reason, range?.[0]);
     },
     // Objects have no tags, so a field with Compose's `!override` or `!reset` gets a key `!NAME`.
     Pair(_key, { key, value }, path) {
