@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '../support/root';
-import { skipWithoutTool } from '../support/skip';
+import { skipIf } from '../support/skip';
 
 const TABLE = require('../../scripts/check-table') as Readonly<Record<string, string>>;
 const { changedFiles, defaultBase, findRelatedTests, rowsOf, stepsOf } =
@@ -108,7 +108,7 @@ test('each test directory in the table has a slow test', () => {
 });
 
 const hasGit = spawnSync('git', ['--version']).status === 0;
-const testWithGit = skipWithoutTool('Git', hasGit).test;
+const testWithGit = skipIf(!hasGit, 'Git is not installed').test;
 
 testWithGit('changes are the commits, edits and new files of this branch, not of its base', () => {
   const cwd = mkdtempSync(join(tmpdir(), 'ottla-check-'));
