@@ -45,7 +45,7 @@ const SHARE_GROUPS = [
   `${RESET_SHARE} --topic missing --to-latest --execute`,
   {
     line: `${SHARE} --reset-offsets --group consumers --topic jobs --to-latest --execute`,
-    varies: /Failed altering.+|Cannot reset.+/g,
+    varies: /(?<=is not a share group\. ).+/g,
   },
   fails(`${RESET_SHARE} --topic jobs --to-latest`),
   exitsLate(`${SHARE} --reset-offsets --group ${LONG} --topic jobs --to-latest --execute`),

@@ -1,4 +1,4 @@
-/** Checks that ottla's versions of Kafka's scripts have the same output and exit codes. */
+/** Checks that ottla's versions of Kafka's scripts have the same result lines and exit codes. */
 import { missingKafka } from '../../support/apache-kafka';
 import type { OwnBrokersSuite } from '../../support/suite';
 import { ACLS } from './acls';
