@@ -1,6 +1,6 @@
 /**
  * The share coordinators of Apache Kafka and ottla get the same random requests. Then they swap
- * their directories and continue. All responses must be the same.
+ * their directories and continue. All responses must be the same, except for the words of errors.
  */
 import { deepStrictEqual, ok } from 'node:assert';
 import { cpSync, writeFileSync } from 'node:fs';
@@ -111,8 +111,9 @@ async function compare(root: string, servers: Server[]): Promise<void> {
         until(async () => {
           const { results } = await client.ask(api, api.servedVersions[1], body);
           const result = results[0]?.partitions[0];
+          if (LOADING.includes(result?.errorCode ?? 0)) return false;
           // Unlike Kafka, ottla stores the epoch of a leader again after a reset.
-          return !LOADING.includes(result?.errorCode ?? 0) && { ...result, leaderEpoch: 0 };
+          return { ...result, leaderEpoch: 0, errorMessage: Boolean(result?.errorMessage) };
         });
       const request = `${api.name} ${JSON.stringify(body)}`;
       const [ours, theirs] = await Promise.all([resultOf(ottla), resultOf(kafka)]);
