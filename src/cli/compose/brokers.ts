@@ -6,7 +6,12 @@ import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { isLoopback } from '../../base/addresses';
 import { splitList } from '../../base/split-list';
-import { type NodePlan, toSettings, withoutSettings } from '../../broker/plan/node-plan';
+import {
+  type NodePlan,
+  toSettings,
+  withDefaults,
+  withoutSettings,
+} from '../../broker/plan/node-plan';
 import type { Logger } from '../../platform/platform';
 import { REGISTRY_PORT } from '../../settings/http-port';
 import { extractStartFlags, readRedpandaNode, splitRpkArgs } from '../container/redpanda/settings';
@@ -65,7 +70,6 @@ export const START_PROGRAM =
 const CLIENT_PROGRAM = /^(kafka-(?!storage)|rpk$|sleep$|tail$)/;
 /** These are paths in the container. On this machine, they could hold the data of a real Kafka. */
 const DIR_SETTINGS = ['log.dirs', 'log.dir', 'metadata.log.dir'];
-const REBALANCE_DELAY = 'group.initial.rebalance.delay.ms';
 /** In most images, `/var/run` is a link to `/run`. */
 const DOCKER_SOCKETS = ['/var/run/docker.sock', '/run/docker.sock'];
 
@@ -203,8 +207,8 @@ function readKafkaService(
 
   let plan = withoutSettings(translation.plan, DIR_SETTINGS);
   // This image starts from Kafka's sample `server.properties`, which turns the delay off.
-  if (WURSTMEISTER_IMAGE.test(service.image) && !plan.settings.has(REBALANCE_DELAY)) {
-    plan = { ...plan, settings: new Map(plan.settings).set(REBALANCE_DELAY, '0') };
+  if (WURSTMEISTER_IMAGE.test(service.image)) {
+    plan = withDefaults(plan, [['group.initial.rebalance.delay.ms', '0']]);
   }
   const peers = listPeers(service, plan, translation.zookeeper);
   const registryPorts = splitList(plan.settings.get(REGISTRY_PORT)).map(Number);
