@@ -66,6 +66,8 @@ interface Networks {
 
 /** A longer chain of references between files or services counts as a cycle. */
 const MAX_DEPTH = 20;
+/** Large files use YAML anchors in each of their many services. */
+const MAX_ALIASES = 100_000;
 const HOST_BINDING_OPTION = 'com.docker.network.bridge.host_binding_ipv4';
 /** With `network_mode: service:NAME`, a container shares the network of another service. */
 const SHARED_NETWORK_PREFIX = 'service:';
@@ -105,7 +107,11 @@ function parseFile(path: string, hostVariables: Variables, isMainFile = false): 
   const text = readFileSync(path, 'utf8');
   try {
     // A repeated key is no reason to reject the file. Its last value counts.
-    const document = parseYaml(text, { merge: true, uniqueKeys: false });
+    const document = parseYaml(text, {
+      merge: true,
+      uniqueKeys: false,
+      maxAliasCount: MAX_ALIASES,
+    });
     return { path, topLevel: readMap('the file', document), hostVariables };
   } catch (error) {
     // The caller's message names only the main file, and not those that it includes or extends.

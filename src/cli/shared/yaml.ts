@@ -1,16 +1,20 @@
 /** Parses YAML that can contain passwords, so no error or warning quotes the text. */
-import type { Node, ParseOptions, SchemaOptions } from 'yaml';
+import type { Node, ParseOptions, SchemaOptions, ToJSOptions } from 'yaml';
 
 /** The parser's messages for these codes are fixed. Its other messages can quote a value. */
 const SAFE_ERROR_CODE = /INDENT|IMPLICIT_KEY|MISSING_CHAR|DUPLICATE_KEY|MULTIPLE_DOCS/;
-const ADVICE = 'Put a value with special characters in single quotes';
+const GENERAL_REASON = 'Unexpected text. Put a value with special characters in single quotes';
 /** Settings can hold 64-bit numbers, which must keep all their digits. */
 const OPTIONS = { intAsBigInt: true, prettyErrors: false, logLevel: 'error' } as const;
-/** Large files use YAML anchors in each of their many services. */
-const MAX_ALIASES = 100_000;
 
-/** Throws an Error with the reason and the position of the first syntax error. */
-export function parseYaml(text: string, options?: ParseOptions & SchemaOptions): unknown {
+/**
+ * Throws an Error with the reason and the position of the first syntax error. If a field has the
+ * tag `!override` or `!reset`, its map also gets the key `!NAME`, and `!reset` removes the field.
+ */
+export function parseYaml(
+  text: string,
+  options?: ParseOptions & SchemaOptions & ToJSOptions,
+): unknown {
   // Loading the parser on first use keeps startup fast.
   const yaml: typeof import('yaml') = require('yaml');
   const lineCounter = new yaml.LineCounter();
@@ -21,7 +25,7 @@ export function parseYaml(text: string, options?: ParseOptions & SchemaOptions):
   const document = yaml.parseDocument(text, { ...options, ...OPTIONS, lineCounter });
   const [error] = document.errors;
   if (error !== undefined) {
-    const reason = SAFE_ERROR_CODE.test(error.code) ? error.message : `Unexpected text. ${ADVICE}`;
+    const reason = SAFE_ERROR_CODE.test(error.code) ? error.message : GENERAL_REASON;
     throw createError(reason, error.pos[0]);
   }
 
@@ -44,5 +48,5 @@ export function parseYaml(text: string, options?: ParseOptions & SchemaOptions):
       return tag === '!reset' ? yaml.visit.REMOVE : undefined;
     },
   });
-  return document.toJS({ maxAliasCount: MAX_ALIASES });
+  return document.toJS(options);
 }
