@@ -14,7 +14,7 @@ export const Change = {
   highWatermark: 2,
   /** The last stable offset: read_committed consumers can fetch more. */
   lastStable: 4,
-  /** The log start offset: a fetch offset may now be out of range. */
+  /** The log start offset or the low watermark: fetches may fail, and DeleteRecords complete. */
   logStart: 8,
   /** The role, leader epoch, ISR or topic id changed, or the log directory failed. */
   role: 16,

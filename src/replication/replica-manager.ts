@@ -35,7 +35,7 @@ import type { BrokerLiveness } from './partition/leader-state';
 import { Partition, type PartitionContext } from './partition/partition';
 import { storageErrorCode } from './partition/reads';
 import type { PartitionSettings } from './partition/settings';
-import type { Purgatory } from './purgatory';
+import { Change, type Purgatory } from './purgatory';
 import { ReplicationQuotaManager } from './quota-manager';
 import { ReplicaMoves } from './replica-moves';
 
@@ -256,8 +256,21 @@ export class ReplicaManager {
     this.#isFirstImage = false;
     if (isFirstImage) this.#continueMoves();
     this.#applySettings(image, delta);
+    if (delta.brokers.size > 0) this.#updateWatermarks();
     // Retention needs the topics' settings, which are unknown before the first image.
     this.options.logs.startRetention();
+  }
+
+  /**
+   * A follower stops limiting the high and the low watermark when its broker is fenced, for
+   * example. If it was outside the ISR, the partition does not change, and no request may follow.
+   */
+  #updateWatermarks(): void {
+    for (const partition of this.opened()) {
+      if (!partition.isLeader) continue;
+      partition.advanceHighWatermark();
+      partition.watchers.changed(Change.logStart);
+    }
   }
 
   /**
@@ -321,7 +334,7 @@ export class ReplicaManager {
     partition.applyRegistration(registration, this.options.clock.monotonicMs());
     if (partition.lacksRole) this.#openLater(partition);
     this.#reportDir(partition);
-    if (registration.isr.length > 1 && partition.isLeader) this.#scheduleIsrCheck();
+    if (registration.replicas.length > 1 && partition.isLeader) this.#scheduleIsrCheck();
     this.#notify('changed', partition);
   }
 
@@ -380,9 +393,11 @@ export class ReplicaManager {
       let hasFollowers = false;
       for (const partition of this.opened()) {
         const { leaderState } = partition;
-        if (leaderState === undefined || leaderState.isr.size < 2) continue;
+        if (leaderState === undefined || leaderState.followers.size === 0) continue;
         hasFollowers = true;
         partition.shrinkIsr(nowMs);
+        // A follower outside the ISR stops limiting the high watermark once it lags too long.
+        partition.advanceHighWatermark();
       }
       if (hasFollowers) this.#scheduleIsrCheck();
     });

@@ -194,12 +194,12 @@ export class LeaderState {
   }
 
   /**
-   * Records were appended from `offset` on. A follower that had everything before was caught up
-   * until now: while a partition is idle, the fetches of such a follower are not recorded.
+   * Records were appended from `offset` on. An ISR member that had everything before was caught up
+   * until now: while a partition is idle, only the fetches of other followers are recorded.
    */
   appended(offset: Offset, nowMs: MonotonicMs): void {
     for (const [id, follower] of this.#followers) {
-      if (follower.endOffset !== offset) continue;
+      if (follower.endOffset !== offset || !this.#isr.has(id)) continue;
       this.#followers.set(id, { ...follower, caughtUpAtMs: laterOf(follower.caughtUpAtMs, nowMs) });
     }
   }

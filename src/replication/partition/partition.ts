@@ -413,6 +413,11 @@ export class Partition {
     this.#leaderRole?.shrinkIsr(nowMs);
   }
 
+  /** Recomputes the high watermark, which also depends on the time and on other brokers. */
+  advanceHighWatermark(): void {
+    this.#leaderRole?.advanceHighWatermark();
+  }
+
   /** The in-sync followers from which a consumer can read at `offset`; none if we do not lead. */
   inSyncFollowersAt(offset: bigint): Iterable<[NodeId, ReplicaState]> {
     return this.leaderState?.inSyncFollowersAt(Number(offset)) ?? [];
