@@ -13,7 +13,12 @@ import { createObserver } from '../../src/tools/observer/observer';
 import { singleNodeProperties } from '../support/single-node-properties';
 import { useTinyTurns } from '../support/tiny-turns';
 import { patch } from './planted/planted-bug';
-import { type ClusterLayout, OFFSETS_PARTITIONS } from './world/cluster-layout';
+import {
+  type ClusterLayout,
+  controllersOf,
+  OFFSETS_PARTITIONS,
+  transactionLogMinIsr,
+} from './world/cluster-layout';
 import type { MetadataLog } from './world/metadata-replay';
 import { CLIENT_PORT, nodeName, type StartNode } from './world/node';
 import { layoutOf, type Scenario } from './world/scenario';
@@ -88,6 +93,7 @@ export const startBrokerNode: StartNode = async (platform, nodeId, scenario, ope
   const internals = {
     partitions: () => (isBroker ? broker.replicas.all() : []),
     image: () => broker.quorum.metadata.image,
+    voterCount: () => broker.quorum.raftClient.voters.size,
   };
   return { stop: () => broker.stop(), failed: broker.failed, internals };
 };
@@ -146,7 +152,7 @@ function clusterProperties(
     ['offsets.topic.replication.factor', replicationFactor],
     ['transaction.state.log.num.partitions', '3'],
     ['transaction.state.log.replication.factor', replicationFactor],
-    ['transaction.state.log.min.isr', String(Math.min(shape.replicationFactor, 2))],
+    ['transaction.state.log.min.isr', String(transactionLogMinIsr(shape))],
     ['share.coordinator.state.topic.replication.factor', replicationFactor],
     ['share.coordinator.state.topic.min.isr', String(shape.minInsyncReplicas)],
     ['group.initial.rebalance.delay.ms', '0'],
@@ -199,8 +205,5 @@ function initialVoters(nodeId: number, shape: ClusterLayout): FormatOptions['ini
       return { kind: 'standalone', host: nodeName(nodeId), port: CONTROLLER_PORT };
   }
 }
-
-const controllersOf = ({ roles }: ClusterLayout): readonly number[] =>
-  roles.flatMap((role, index) => (role === 'broker' ? [] : [index + 1]));
 
 const address = (id: number): string => `${nodeName(id)}:${CONTROLLER_PORT}`;

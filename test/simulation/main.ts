@@ -34,6 +34,8 @@ const USAGE = `Usage: npm run simulate -- [options]
   --replay FILE   replays the seed, scenario and faults in a JSON file
   --nodes N       the number of nodes; 1 by default, or 1, 3 and 5 in turn with --hours
   --focus KIND    each simulation has a group of this type, share or streams, and few other clients
+  --lost-node     in each simulation, the clients must finish without one node; --nodes is then 3
+                  by default
   --plain         no simulation has a share group or a streams group
   --days D        runs three nearly idle nodes for D simulated days and reports their resource usage
   --plant NAME    adds this bug from planted/ to the broker
@@ -44,8 +46,9 @@ const USAGE = `Usage: npm run simulate -- [options]
 
 /** The simulations that CI runs, by number of nodes. */
 const CI_WORLDS = [
-  { nodes: 1, seeds: 4, allSeeds: 40 },
-  { nodes: 3, seeds: 1, allSeeds: 12 },
+  { nodes: 1, seeds: 4, allSeeds: 40, losesNode: false },
+  { nodes: 3, seeds: 1, allSeeds: 12, losesNode: false },
+  { nodes: 3, seeds: 1, allSeeds: 8, losesNode: true },
 ];
 /** Up to this seed, a complete run of CI runs each simulation twice. Others repeat only seed 1. */
 const LAST_REPEATED_SEED = 6;
@@ -88,6 +91,7 @@ async function main(): Promise<void> {
       plant: { type: 'string' },
       ci: { type: 'boolean', default: false },
       all: { type: 'boolean', default: false },
+      'lost-node': { type: 'boolean', default: false },
       plain: { type: 'boolean', default: false },
       compaction: { type: 'boolean', default: false },
       twice: { type: 'boolean', default: false },
@@ -104,7 +108,9 @@ async function main(): Promise<void> {
   if (values.days !== undefined) return runForDays(numberOf('days', values.days));
   const plant = values.plant === undefined ? undefined : plantedBugNamed(values.plant);
   const focus = values.focus === undefined ? plant?.focus : focusOf(values.focus);
-  const search = { ...values, focus, nodes: values.nodes ?? plant?.nodes.toString() };
+  const losesNode = values['lost-node'] || plant?.needsLostNode === true;
+  const nodes = values.nodes ?? plant?.nodes.toString() ?? (losesNode ? '3' : undefined);
+  const search = { ...values, focus, nodes, losesNode };
   const isVerbose = values.seed !== undefined || values.replay !== undefined;
   const isComplete = values.all && values.sample === undefined;
   const runsTwice = (seed: number): boolean =>
@@ -208,14 +214,20 @@ function* worlds(values: {
   readonly replay?: string | undefined;
   readonly nodes: string | undefined;
   readonly focus: Focus | undefined;
+  readonly losesNode: boolean;
   readonly ci: boolean;
   readonly all: boolean;
   readonly plain: boolean;
 }): Generator<WorldOptions> {
   // CI has its own simulations for share groups and streams groups.
   const newGroupProbability = values.ci || values.plain ? 0 : 0.25;
-  const world = (seed: number, nodes = Number(values.nodes ?? 1)) =>
-    worldOf(seed, { nodes, focus: values.focus, newGroupProbability });
+  const world = (seed: number, nodes = Number(values.nodes ?? 1), losesNode = values.losesNode) =>
+    worldOf(seed, {
+      nodes,
+      focus: values.focus,
+      newGroupProbability,
+      ...(losesNode && { lostNodeProbability: 1 }),
+    });
   if (values.replay !== undefined) {
     const story = JSON.parse(readFileSync(values.replay, 'utf8')) as Story;
     yield { ...world(story.seed), ...story };
@@ -225,13 +237,14 @@ function* worlds(values: {
     const [first = 1, last = first] = values.seeds.split('..').map(Number);
     for (let seed = first; seed <= last; seed += 1) yield world(seed);
   } else if (values.ci) {
-    for (const { nodes, seeds, allSeeds } of CI_WORLDS) {
+    for (const { nodes, seeds, allSeeds, losesNode } of CI_WORLDS) {
       const last = values.all ? allSeeds : seeds;
       // Seed 1 is in every sample, so that the traces of two runs are always compared.
-      yield world(1, nodes);
+      yield world(1, nodes, losesNode);
       const others = Array.from({ length: last - 1 }, (_, index) => index + 2);
-      for (const seed of sampleOf(`seeds for --nodes ${nodes}`, others, values.sample)) {
-        yield world(seed, nodes);
+      const name = `seeds for --nodes ${nodes}${losesNode ? ' --lost-node' : ''}`;
+      for (const seed of sampleOf(name, others, values.sample)) {
+        yield world(seed, nodes, losesNode);
       }
     }
   } else {
@@ -357,13 +370,15 @@ class Run {
       print(`  ${report.failure?.message}`);
     }
     for (const fault of report.faults) print(`  ${describeFault(fault)}`);
+    const { nodes, lostNode } = failed.scenario;
+    if (lostNode !== undefined) print(`  then a node is lost: ${JSON.stringify(lostNode)}`);
     print(causes(report.failure).replace(/^/gm, '  '));
-    const { nodes } = failed.scenario;
     const focus = options.limits?.focus;
     const option = `${nodes === 1 ? '' : ` --nodes ${nodes}`}${focus ? ` --focus ${focus}` : ''}`;
     const isPlain = focus === undefined && options.limits?.newGroupProbability === 0;
     const plain = isPlain ? ' --plain' : '';
-    print(`  to reproduce: npm run simulate -- --seed ${failed.seed}${option}${plain}`);
+    const lost = options.limits?.lostNodeProbability === 1 ? ' --lost-node' : '';
+    print(`  to reproduce: npm run simulate -- --seed ${failed.seed}${option}${plain}${lost}`);
     const { seed, scenario, faults } = report;
     print(`  as a story:      ${JSON.stringify({ seed, scenario, faults } satisfies Story)}`);
   }

@@ -29,6 +29,7 @@ export function plantedWorld(plant: PlantedBug, seed: number): WorldOptions {
     focus: plant.focus,
     consumerGroupProbability: plant.needsConsumerGroup ? 1 : 0,
     tinyTurnsProbability: 0,
+    lostNodeProbability: plant.needsLostNode ? 1 : 0,
   };
   const scenario = drawScenario(new RandomStream(seed, 'scenario'), limits);
   return {

@@ -2,6 +2,7 @@
 import {
   Channel,
   type ChannelContext,
+  ChannelCounters,
   ChannelError,
   channelBuffers,
 } from '../../../src/client/channel';
@@ -17,6 +18,13 @@ export interface BrokerAddress {
 interface Leader extends BrokerAddress {
   readonly leaderEpoch: number;
 }
+
+interface Connection {
+  readonly channel: Promise<Channel>;
+  readonly counters: ChannelCounters;
+}
+
+const keyOf = ({ host, port }: BrokerAddress): string => `${host}:${port}`;
 
 const METADATA_VERSION = 9;
 const FIND_COORDINATOR_VERSION = 3;
@@ -50,7 +58,9 @@ export class ClusterView {
   readonly #platform: Platform;
   readonly #bootstrap: readonly BrokerAddress[];
   readonly #world: ChannelContext;
-  readonly #channels = new Map<string, Promise<Channel>>();
+  readonly #connections = new Map<string, Connection>();
+  /** The nodes to which a connection has ever failed or timed out. */
+  readonly #failedNodes = new Set<string>();
   readonly #leaders = new Map<string, Leader>();
   /** The newest known leader epoch of each partition. Older leaders are ignored. */
   readonly #newestEpochs = new Map<string, number>();
@@ -91,24 +101,38 @@ export class ClusterView {
     this.#coordinators.clear();
   }
 
-  /** Returns a connection to any node. */
+  /** Connects to the next node in turn. Like a real client, it prefers nodes that answer. */
   any(): Promise<Channel> {
     this.#attempts += 1;
-    return this.channel(this.#bootstrap[this.#attempts % this.#bootstrap.length] as BrokerAddress);
+    const answering = this.#bootstrap.filter((place) => this.#isAnswering(place));
+    const places = answering.length > 0 ? answering : this.#bootstrap;
+    return this.channel(places[this.#attempts % places.length] as BrokerAddress);
+  }
+
+  /** After a failure, only a response counts, because a frozen process accepts connections. */
+  #isAnswering(place: BrokerAddress): boolean {
+    const key = keyOf(place);
+    const responses = this.#connections.get(key)?.counters.responses ?? 0;
+    return responses > 0 || !this.#failedNodes.has(key);
   }
 
   channel(place: BrokerAddress): Promise<Channel> {
-    const key = `${place.host}:${place.port}`;
-    const open = this.#channels.get(key);
-    if (open !== undefined) return open;
+    const key = keyOf(place);
+    const open = this.#connections.get(key);
+    if (open !== undefined) return open.channel;
+    const counters = new ChannelCounters();
     const opening = Channel.connect(this.#world, {
       ...place,
       clientId: this.clientId,
       connectTimeoutMs: 3000,
       requestTimeoutMs: 10_000,
+      counters,
     });
-    this.#channels.set(key, opening);
-    const lost = (): void => void this.#channels.delete(key);
+    this.#connections.set(key, { channel: opening, counters });
+    const lost = (): void => {
+      this.#connections.delete(key);
+      this.#failedNodes.add(key);
+    };
     opening.then((channel) => channel.onClosed(lost), lost);
     return opening;
   }

@@ -47,6 +47,7 @@ export class SimulatedNetworks {
   readonly #links = new Set<SimulatedLink>();
   /** Pairs of disconnected machines, as `a b` and `b a`. */
   readonly #cuts = new Set<string>();
+  readonly #isolatedHosts = new Set<string>();
   readonly #hosts = new Set<string>();
   readonly #downHosts = new Set<string>();
   #held: Held[] = [];
@@ -93,9 +94,15 @@ export class SimulatedNetworks {
     this.#cuts.add(`${from} ${to}`);
   }
 
+  /** Disconnects a machine from all others, also from those that start later. */
+  isolate(host: string): void {
+    this.#isolatedHosts.add(host);
+  }
+
   /** Reconnects all machines. Waiting data arrives soon. */
   heal(): void {
     this.#cuts.clear();
+    this.#isolatedHosts.clear();
     this.#slowness = 1;
     const held = this.#held;
     this.#held = [];
@@ -150,7 +157,7 @@ export class SimulatedNetworks {
     const fromHost = from.place.host;
     const toHost = to.place.host;
     const deliver = (): void => {
-      if (this.#cuts.has(`${fromHost} ${toHost}`)) {
+      if (this.#isCut(fromHost, toHost)) {
         this.#held.push({
           from: fromHost,
           to: toHost,
@@ -161,6 +168,11 @@ export class SimulatedNetworks {
       }
     };
     this.schedule(arrivalUs - this.#simulation.nowUs, undefined, deliver);
+  }
+
+  #isCut(from: string, to: string): boolean {
+    const isIsolated = this.#isolatedHosts.has(from) || this.#isolatedHosts.has(to);
+    return (isIsolated && from !== to) || this.#cuts.has(`${from} ${to}`);
   }
 
   async #listen(
@@ -193,8 +205,7 @@ export class SimulatedNetworks {
     const startUs = this.#simulation.nowUs;
     const attempt = (): void => {
       if (link.isGone) return;
-      const isCut =
-        this.#cuts.has(`${proc.host} ${host}`) || this.#cuts.has(`${host} ${proc.host}`);
+      const isCut = this.#isCut(proc.host, host) || this.#isCut(host, proc.host);
       const isReached = !this.#downHosts.has(host) && !isCut;
       if (isReached) this.#pairWith(link, `${host}:${options.port}`);
       else if (this.#simulation.nowUs - startUs > CONNECT_TIMEOUT_US) {

@@ -14,12 +14,14 @@ import {
 import { skipsTruncation } from './skips-truncation';
 import { ignoresProcesses, movesRunningTasks } from './streams-groups';
 import { votesTwice } from './votes-twice';
+import { waitsForLostFollower } from './waits-for-lost-follower';
 
 export const PLANTED_BUGS: readonly PlantedBug[] = [
   acknowledgesBeforeReplication,
   acknowledgesBeforeWriting,
   skipsTruncation,
   votesTwice,
+  waitsForLostFollower,
   marksBeforeDeciding,
   keepsEpochAfterTimeout,
   assignsBeforeRevoking,

@@ -14,6 +14,8 @@ export interface PlantedBug {
   readonly firstSeed?: number;
   /** Each simulation has a group with the consumer protocol. Otherwise none has, to save time. */
   readonly needsConsumerGroup?: true;
+  /** Each simulation loses a node. Otherwise none does. */
+  readonly needsLostNode?: true;
   /** Each simulation has a group of this kind, and few other clients. */
   readonly focus?: Focus;
   /** The violation that the bug must cause. By default, any failure counts. */

@@ -100,6 +100,14 @@ export function drawLayout(rng: RandomStream, nodes: number): ClusterLayout {
 export const brokersOf = ({ roles }: ClusterLayout): readonly number[] =>
   roles.flatMap((role, index) => (role === 'controller' ? [] : [index + 1]));
 
+/** Returns the ids of the controllers, which are all voters or will be. */
+export const controllersOf = ({ roles }: ClusterLayout): readonly number[] =>
+  roles.flatMap((role, index) => (role === 'broker' ? [] : [index + 1]));
+
+/** Returns `transaction.state.log.min.isr`. */
+export const transactionLogMinIsr = ({ replicationFactor }: ClusterLayout): number =>
+  Math.min(replicationFactor, 2);
+
 /** The default layout, which old recorded simulations use. */
 export const defaultLayout = (nodes: number): ClusterLayout => ({
   roles: Array.from({ length: nodes }, () => 'broker,controller'),

@@ -53,7 +53,8 @@ export class FailureBudget {
   }
 }
 
-function areAllInSync(image: MetadataImage): boolean {
+/** Whether each partition has all its replicas in the ISR. */
+export function areAllInSync(image: MetadataImage): boolean {
   for (const { partitions } of image.topics()) {
     for (const { replicas, isr } of partitions) if (isr.length < replicas.length) return false;
   }

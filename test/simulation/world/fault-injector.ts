@@ -4,6 +4,7 @@ import type { SimulatedNetworks } from '../engine/simulated-network';
 import type { Simulation } from '../engine/simulation';
 import type { FailureBudget } from './failure-budget';
 import type { Fault, FaultKind } from './faults';
+import type { LossKind } from './lost-node';
 import { nodeName, type SimulatedNode } from './node';
 
 /** Faults that end the process, now or later. */
@@ -47,6 +48,13 @@ export class FaultInjector {
         this.#inject(fault);
       });
     }
+  }
+
+  /** Takes a node away until the next `heal`. */
+  lose(node: SimulatedNode, kind: LossKind): void {
+    if (kind === 'pause') node.machine.proc?.pause();
+    else if (kind === 'cut') this.#networks.isolate(nodeName(node.id));
+    else node.crashAndStayDown(kind);
   }
 
   /** Ends all faults. */

@@ -60,6 +60,7 @@ export class SimulatedNode {
   /** Whether the disk of this process has failed. Then it may fail to start or stop. */
   #hasFailingDisk = false;
   #isHealed = false;
+  #staysDown = false;
   #crashes = 0;
 
   constructor(
@@ -95,9 +96,9 @@ export class SimulatedNode {
     return this.#crashes;
   }
 
-  /** Starts the process, unless it runs. */
+  /** Starts the process, unless it runs or must stay down. */
   boot(): void {
-    if (this.machine.proc !== undefined) return;
+    if (this.machine.proc !== undefined || this.#staysDown) return;
     this.#hasFailingDisk = false;
     const log = createLogger((level, event, fields) => {
       if (!proc.isOver) this.#events.logged(this, level, event, fields);
@@ -134,6 +135,12 @@ export class SimulatedNode {
     this.#simulation.schedule(CRASH_TIMEOUT_MS * 1000, 'world', undefined, die);
   }
 
+  /** Kills the process, and starts no other one before `heal`. */
+  crashAndStayDown(kind: CrashKind): void {
+    this.#staysDown = true;
+    this.#die(kind, 0);
+  }
+
   /** Stops the node cleanly and restarts it. */
   restart(downMs: number): void {
     const { proc } = this.machine;
@@ -162,6 +169,7 @@ export class SimulatedNode {
   /** There are no more faults: the node must start and keep running. */
   heal(): void {
     this.#isHealed = true;
+    this.#staysDown = false;
     this.machine.limitSyncTime();
     this.machine.disk?.clearFaults();
     this.machine.proc?.resume();

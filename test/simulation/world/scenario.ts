@@ -9,6 +9,7 @@ import { drawShare, QUEUE_TOPIC, type SharePlan } from '../share/plan';
 import { drawStreams, SOURCE_TOPIC, type StreamsPlan } from '../streams/plan';
 import { drawTransactions, type TransactionsPlan } from '../transactions/plan';
 import { brokersOf, type ClusterLayout, defaultLayout, drawLayout } from './cluster-layout';
+import { drawLostNode, findDispensableNodes, type LostNodePlan } from './lost-node';
 
 export interface Scenario {
   readonly nodes: number;
@@ -50,6 +51,8 @@ export interface Scenario {
   readonly moverPauseMs?: number;
   /** A table and the logs of the coordinators roll so often that they are compacted. */
   readonly compaction?: { readonly segmentMs: number; readonly dedupeBufferBytes: number };
+  /** After the faults, this node is lost, and the clients must finish without it. */
+  readonly lostNode?: LostNodePlan;
 }
 
 const PLAIN_TOPIC = 'records';
@@ -80,6 +83,11 @@ export interface ScenarioLimits {
   readonly consumerGroupProbability?: number;
   /** The probability of a share group, and separately of a streams group; 0 by default. */
   readonly newGroupProbability?: number;
+  /**
+   * The probability of a lost node, if the layout can survive that; 0 by default. With 1, only such
+   * layouts are drawn.
+   */
+  readonly lostNodeProbability?: number;
   /** There is a group of this kind, and no client that it does not need. */
   readonly focus?: Focus | undefined;
   readonly minSafetyMs: number;
@@ -93,6 +101,7 @@ export const DEFAULT_LIMITS: ScenarioLimits = {
   maxTransactors: 3,
   consumerGroupProbability: 0.5,
   tinyTurnsProbability: 0.3,
+  lostNodeProbability: 0.3,
   minSafetyMs: 10_000,
   maxSafetyMs: 40_000,
 };
@@ -100,7 +109,26 @@ export const DEFAULT_LIMITS: ScenarioLimits = {
 export function drawScenario(rng: RandomStream, limits: ScenarioLimits): Scenario {
   let scenario: Scenario = { ...drawClients(rng, limits), hasPageCache: rng.chance(0.5) };
   if (rng.chance(0.5)) scenario = { ...scenario, writeUs: rng.pick([500, 20_000]) };
-  return rng.chance(limits.tinyTurnsProbability ?? 0) ? withTinyTurns(scenario) : scenario;
+  if (rng.chance(limits.tinyTurnsProbability ?? 0)) scenario = withTinyTurns(scenario);
+  if (!rng.chance(limits.lostNodeProbability ?? 0)) return scenario;
+  const nodes = findDispensableNodes(layoutOf(scenario), scenario.transactions !== undefined);
+  if (nodes.length > 0) return withLostNode(rng, scenario, nodes);
+  if (limits.lostNodeProbability !== 1) return scenario;
+  if (limits.nodes < 3) throw new Error('a simulation with a lost node needs at least three nodes');
+  return drawScenario(rng, limits);
+}
+
+/**
+ * A reassignment to the lost node could not end, so there are none. The phase with faults is
+ * shorter, because the loss takes its place.
+ */
+function withLostNode(
+  rng: RandomStream,
+  { moverPauseMs: _none, ...scenario }: Scenario,
+  nodes: readonly number[],
+): Scenario {
+  const lostNode = drawLostNode(rng, nodes, scenario.crash);
+  return { ...scenario, lostNode, safetyMs: Math.round(scenario.safetyMs / 4) };
 }
 
 function withTinyTurns(scenario: Scenario): Scenario {

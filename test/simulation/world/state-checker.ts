@@ -16,6 +16,8 @@ import { type MetadataLog, MetadataReplay } from './metadata-replay';
 export interface NodeInternals {
   partitions(): Iterable<Partition>;
   image(): MetadataImage;
+  /** The number of voters in the metadata quorum, as far as this node knows. */
+  voterCount(): number;
 }
 
 /** The last known state of a replica. */

@@ -1,7 +1,8 @@
 /**
  * Runs one simulation. First nodes and clients run with faults, and no violation may occur
- * (safety). Then all faults end, and everything must finish within a time limit (liveness). At the
- * end, the contents of the partitions are compared with the responses that clients received.
+ * (safety). Then all faults end, and everything must finish within a time limit (liveness), in some
+ * scenarios without one of the nodes. At the end, the contents of the partitions are compared with
+ * the responses that clients received.
  */
 import { InvariantError } from '../../../src/base/invariant';
 import { silentLogger } from '../../../src/platform/logging/logger';
@@ -29,11 +30,12 @@ import { SimulatedStreamsGroup } from '../streams/group';
 import { TaskLedger } from '../streams/task-ledger';
 import type { TransactionCounts } from '../transactions/transaction-history';
 import { WorldTransactions } from '../transactions/world-transactions';
-import { brokersOf, OFFSETS_PARTITIONS } from './cluster-layout';
-import { FailureBudget } from './failure-budget';
+import { brokersOf, controllersOf, OFFSETS_PARTITIONS } from './cluster-layout';
+import { areAllInSync, FailureBudget } from './failure-budget';
 import { FaultInjector } from './fault-injector';
 import { drawFaults, drawIsolations, type Fault, type FaultPlan } from './faults';
 import { History, type HistoryCounts, Violation } from './history';
+import type { LostNodePlan } from './lost-node';
 import type { MetadataLog } from './metadata-replay';
 import { CLIENT_PORT, nodeName, SimulatedNode, type StartNode } from './node';
 import {
@@ -183,7 +185,7 @@ export class World {
     for (const node of this.#nodes) node.boot();
     await this.#until(() => this.#areUp(), SETUP_LIMIT_MS, 'all nodes start');
     const admin = this.#client('admin');
-    const { share } = this.#scenario;
+    const { share, lostNode } = this.#scenario;
     if (share) await this.#perform(configureShareGroup(admin, share), 'the group has its settings');
     await this.#perform(createTopics(admin, this.#scenario), 'topics are created');
 
@@ -195,15 +197,17 @@ export class World {
       client.run().catch((error: unknown) => this.fail(error, 'a client'));
     }
     this.#injector.schedule(this.#faults);
-    await this.#simulation.run(
-      this.#simulation.nowMs + this.#scenario.safetyMs,
-      () => this.#failure !== undefined,
-    );
+    await this.#runFor(this.#scenario.safetyMs);
 
     this.#heal();
     await this.#until(() => this.#areUp(), LIVENESS_LIMIT_MS, 'all nodes are up again');
+    if (lostNode !== undefined) await this.#loseNode(lostNode);
     for (const clients of [producers, transactors, readers, admins]) {
       await this.#waitUntilIdle(clients);
+    }
+    if (lostNode !== undefined) {
+      this.#heal();
+      await this.#until(() => this.#areInSync(), LIVENESS_LIMIT_MS, 'the lost node is in sync');
     }
     await this.#verify();
     for (const { id, internals, metadataLog } of this.#nodes) {
@@ -212,6 +216,22 @@ export class World {
     }
     const stopped = Promise.all(this.#nodes.map((node) => node.stop()));
     await this.#perform(stopped, 'all nodes stop');
+  }
+
+  /** The cluster must be in sync first. Otherwise it could depend on that node. */
+  async #loseNode({ node: id, kind, restart, workMs }: LostNodePlan): Promise<void> {
+    const node = this.#nodes[id - 1] as SimulatedNode;
+    await this.#until(() => this.#areInSync(), LIVENESS_LIMIT_MS, 'all nodes are in sync');
+    if (restart !== undefined) {
+      this.#logPhase(`node ${id} restarts`);
+      if (restart.isClean) node.restart(restart.downMs);
+      else node.crash('process-crash', restart.downMs);
+      await this.#until(() => node.isUp, LIVENESS_LIMIT_MS, `node ${id} has restarted`);
+      await this.#runFor(restart.upMs);
+    }
+    this.#logPhase(`node ${id} is lost: ${kind}`);
+    this.#injector.lose(node, kind);
+    await this.#runFor(workMs);
   }
 
   /** Transactional applications may have much to do, so the limit counts from the last commit. */
@@ -427,6 +447,18 @@ export class World {
     return this.#nodes.every((node) => node.isUp);
   }
 
+  /** Whether each node runs, and sees all controllers as voters and all replicas in the ISR. */
+  #areInSync(): boolean {
+    const voterCount = controllersOf(layoutOf(this.#scenario)).length;
+    return this.#nodes.every(
+      ({ internals }) => internals?.voterCount() === voterCount && areAllInSync(internals.image()),
+    );
+  }
+
+  #runFor(ms: number): Promise<void> {
+    return this.#simulation.run(this.#simulation.nowMs + ms, () => this.#failure !== undefined);
+  }
+
   async #until(
     condition: () => boolean,
     limitMs: number,
@@ -453,8 +485,12 @@ export class World {
 
   /** Ends all faults. */
   #heal(): void {
-    this.#log(`${this.#simulation.nowMs.toFixed(3).padStart(12)} all faults have ended`);
+    this.#logPhase('all faults have ended');
     this.#injector.heal();
+  }
+
+  #logPhase(event: string): void {
+    this.#log(`${this.#simulation.nowMs.toFixed(3).padStart(12)} ${event}`);
   }
 }
 
