@@ -227,6 +227,15 @@ export function lastTimeEntry(
   return { timestamp: index.int64(last, 0), relativeOffset: index.int32(last, 8) };
 }
 
+/**
+ * Whether a faulty disk may have put zeros at the end. They can begin within an entry, in the
+ * middle of its timestamp or after it. Only the first entry can really have the relative offset 0.
+ */
+export function mayEndInZeros(index: IndexEntries): boolean {
+  const last = lastTimeEntry(index);
+  return last?.relativeOffset === 0 && (index.count > 1 || last.timestamp % 2 ** 32 === 0);
+}
+
 /** Does nothing unless `timestamp` is greater than that of the last entry. */
 export function addTimeEntry(
   index: MemoryIndexEntries,
@@ -241,5 +250,8 @@ export function addTimeEntry(
 }
 
 export function truncateTimeEntries(index: MemoryIndexEntries, relativeOffset: number): void {
-  index.truncate(lastIndexWhere(index.count, (at) => index.int32(at, 8) < relativeOffset) + 1);
+  // A binary search could stop at the zeros of a damaged index, and keep entries that must go.
+  let count = 0;
+  while (count < index.count && index.int32(count, 8) < relativeOffset) count++;
+  index.truncate(count);
 }

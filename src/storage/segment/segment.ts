@@ -15,6 +15,7 @@ import { DataFile, type FileSlice } from './data-file';
 import {
   boundaryAtMost,
   lastTimeEntry,
+  mayEndInZeros,
   offsetAfter,
   offsetBefore,
   positionAfterOffset,
@@ -180,6 +181,7 @@ export class LogSegment {
    */
   prepareChange(changesTransactions: boolean): void {
     this.#indexes.load();
+    if (this.#maxTimestamp === undefined) this.#readMaxTimestamp();
     if (changesTransactions) this.#transactions.load();
   }
 
@@ -425,7 +427,8 @@ export class LogSegment {
       this.#firstTimestamp = undefined;
     }
     this.#bytesSinceIndexEntry = 0;
-    this.#findMaxTimestamp();
+    // A batch after the last entry of the time index can have a greater timestamp.
+    this.#findMaxTimestamp(this.#readMaxTimestamp(), this.#offsetOfMaxTimestamp);
   }
 
   /** Empties the offset and time index. The caller then calls `indexBatch` for every batch. */
@@ -493,26 +496,31 @@ export class LogSegment {
 
   /** The last entry of the time index has the greatest timestamp. */
   #readMaxTimestamp(): number {
-    const last = lastTimeEntry(this.#indexes.times);
+    const { times } = this.#indexes;
+    // Zeros would make the records look old, and retention would delete them.
+    if (mayEndInZeros(times)) return this.#findMaxTimestamp(-1, this.baseOffset);
+    const last = lastTimeEntry(times);
     this.#maxTimestamp = last?.timestamp ?? -1;
     this.#offsetOfMaxTimestamp = this.baseOffset + (last?.relativeOffset ?? 0);
     return this.#maxTimestamp;
   }
 
-  /** After a truncation: from the time index, or from a batch after its last entry. */
-  #findMaxTimestamp(): void {
-    this.#readMaxTimestamp();
-    const batches = this.batchesFrom(this.#offsetOfMaxTimestamp);
+  /** Reads the batches from `offset` on, to find a greater timestamp than the known one. */
+  #findMaxTimestamp(timestamp: number, offset: Offset): number {
+    let max = { timestamp, offset };
+    const batches = this.batchesFrom(offset);
     try {
       while (batches.next()) {
-        if (batches.maxTimestamp <= this.maxTimestamp) continue;
-        this.#maxTimestamp = batches.maxTimestamp;
-        this.#offsetOfMaxTimestamp = batches.lastOffset;
+        if (batches.maxTimestamp <= max.timestamp) continue;
+        max = { timestamp: batches.maxTimestamp, offset: batches.lastOffset };
       }
     } catch (error) {
-      // The segment is already truncated. Reads of the corrupt batch will report the error.
+      // Reads of the corrupt batch will report the error.
       if (!(error instanceof CorruptLogError)) throw error;
     }
+    this.#maxTimestamp = max.timestamp;
+    this.#offsetOfMaxTimestamp = max.offset;
+    return max.timestamp;
   }
 }
 
