@@ -1,5 +1,6 @@
 /** Locks and opens the log directories of a node, and decides whether it can work with them. */
 import { OperatorError } from '../base/operator-error';
+import { systemErrorCode } from '../base/system-error';
 import type { Platform } from '../platform/platform';
 import type { Settings } from '../settings/settings';
 import { StorageError } from '../storage/errors';
@@ -8,6 +9,7 @@ import { checkDirIdentities } from './format/log-dirs';
 
 const PROGRESS_INTERVAL_MS = 2_000;
 const UNWRITABLE_CODES = ['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'ENOENT'];
+const FULL_OR_BROKEN_DISK_CODES = ['ENOSPC', 'EDQUOT', 'EFBIG', 'EIO', 'EROFS'];
 
 export type UsedDirs = Pick<LogManager, 'dirs' | 'replicaDirs'>;
 
@@ -54,11 +56,12 @@ export function fatalDiskFailure(
   if (failed.length === 0) return undefined;
   const paths = failed.map(({ path }) => path).join(' and ');
   const reasons = failed.map(({ failure }) => failure?.message.replace(/\.$/, '')).join('; ');
-  return new StorageError(
-    `This node cannot work without ${paths}: ${reasons}. Free up space on the disk or repair it, ` +
-      'then start the node again.',
-    { cause: failed[0]?.failure },
-  );
+  const codes = failed.map(({ failure }) => systemErrorCode(failure?.cause));
+  const advice = FULL_OR_BROKEN_DISK_CODES.some((code) => codes.includes(code))
+    ? ' Free up space on the disk or repair it, then start the node again.'
+    : '';
+  const message = `This node cannot work without ${paths}: ${reasons}.${advice}`;
+  return new StorageError(message, { cause: failed[0]?.failure });
 }
 
 /** Returns undefined unless `cause` shows that one of `dirs` cannot be created or written to. */

@@ -45,7 +45,7 @@ test.each<[DiskOperation, 'EIO' | 'ENOSPC']>([
       // Nothing depends on files that are already deleted.
       if (host.events.includes('cannot delete the files of a deleted log or segment')) continue;
       expect({ at, failure: host.failure }).toEqual({ at, failure: expect.any(StorageError) });
-      expect(String(host.failure)).toMatch(RegExp(`cannot work without /data: .*${code}`));
+      expect(String(host.failure)).toMatch(RegExp(`cannot work without /data: .*${code}.*Free up`));
       host.machine.crash('power-loss');
       const log = (await host.start(BUSY)).replicas.get('t', 0)?.log as Log;
       if (host.acknowledged === 0) continue;

@@ -74,6 +74,7 @@ describe.each(Object.entries(LOSSES))('a node %s', (_, lose) => {
     lose(disk);
     await expect(create('new')).rejects.toThrow('0 responses');
     await expect(broker.failed).rejects.toThrow('cannot work without /data');
+    await expect(broker.failed).rejects.not.toThrow('Free up space');
     await stop();
   });
 });
