@@ -104,6 +104,7 @@ describe.each(
   const LOSSES: readonly [string, (disk: Disk) => unknown, Properties][] = [
     ['is empty', () => undefined, {}],
     ['has only lost+found', (disk) => disk.makeDir('/b/lost+found'), {}],
+    ['was emptied with rm', (disk) => disk.open('/b/.kafka_cleanshutdown', 'create').close(), {}],
     ['does not exist', (disk) => disk.removeDir('/b'), {}],
     ['is not in log.dirs', () => undefined, { 'log.dirs': '/a' }],
     ['was formatted again', (disk) => rewrite(disk, '/b', { directoryId: OTHER_ID }), {}],

@@ -14,6 +14,7 @@ import { BOOTSTRAP_SNAPSHOT_ID } from '../../raft/core/log-view';
 import type { VoterSet } from '../../raft/core/voter-set';
 import { encodeSnapshot, snapshotName } from '../../raft/log/snapshots';
 import { syncFile, writeFile } from '../../storage/files/sync';
+import { CLEAN_SHUTDOWN_FILE } from '../../storage/log-dir/locked-dir';
 import { readMetaProperties, writeMetaProperties } from '../../storage/log-dir/meta-properties';
 import { type BootstrapFeatures, bootstrapFeatures, bootstrapRecords } from './bootstrap-features';
 import { type InitialController, initialVoters } from './initial-controllers';
@@ -109,11 +110,15 @@ export async function formatDirs(
     taken.add(directoryId);
     const hasBootstrap = isMetadata && options.isController;
     // Everything is created before the first fsync starts, so that an error ends the work at once.
-    const changedDirs = createDir(disk, dir);
+    const changedDirs = [...createDir(disk, dir), dir];
+    // `rm -r DIR/*` leaves this file. A broker that lost records must not claim a clean shutdown.
+    const cleanShutdownFile = `${dir}/${CLEAN_SHUTDOWN_FILE}`;
+    if (disk.exists(cleanShutdownFile)) disk.remove(cleanShutdownFile);
     const files: string[] = [];
     if (hasBootstrap) {
       const logDir = `${dir}/${METADATA_PARTITION}`;
-      changedDirs.push(...createDir(disk, logDir), logDir);
+      disk.makeDir(logDir);
+      changedDirs.push(logDir);
       files.push(writeBootstrap(platform, logDir, records, features, voters));
     }
     // The fsyncs need no order, but they must precede `meta.properties`.

@@ -7,6 +7,7 @@ import type { Disk, Platform } from '../../platform/platform';
 import { listSnapshots } from '../../raft/log/snapshots';
 import { type Endpoint, hostAndPort } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
+import { CLEAN_SHUTDOWN_FILE } from '../../storage/log-dir/locked-dir';
 import {
   META_PROPERTIES_FILE,
   MetaPropertiesError,
@@ -74,8 +75,9 @@ export async function formatNewDirs(
   const [inUse] = dirsIn('in-use');
   if (inUse !== undefined) {
     throw new OperatorError(
-      `${inUse} is not formatted, but not empty either: use an empty directory, or run ` +
-        '`ottla storage format` if the files in it are harmless.',
+      `${inUse} is not formatted, but not empty either: it contains ` +
+        `${findData(platform.disk, inUse)}. Move all files out of it, or use an empty directory. ` +
+        'To format it with harmless files in it, see `ottla storage format --help`.',
     );
   }
   const empty = dirsIn('empty');
@@ -143,7 +145,7 @@ export async function formatController(
 ): Promise<void> {
   const { all, metadata } = logDirs(platform.disk, settings);
   const clusterId = settings.get('ottla.format.cluster.id');
-  const isNew = all.every((dir) => isEmpty(platform.disk, dir));
+  const isNew = all.every((dir) => findData(platform.disk, dir) === undefined);
   if (!isNew || clusterId === null || !settings.get('ottla.format.enable')) return;
   await formatDirs(platform, {
     ...formatOptions(settings, metadata, clusterId),
@@ -203,7 +205,7 @@ async function examine(
 ): Promise<DirState> {
   try {
     const properties = readMetaProperties(disk, dir);
-    if (properties === undefined) return isEmpty(disk, dir) ? 'empty' : 'in-use';
+    if (properties === undefined) return findData(disk, dir) === undefined ? 'empty' : 'in-use';
     if (properties.directoryId === undefined) {
       await writeMetaProperties(disk, dir, { ...properties, directoryId: randomUuid(random) });
     }
@@ -306,22 +308,24 @@ export function isSingleNodeCluster(settings: Settings): boolean {
 }
 
 /**
- * Files that do not count as data: leftovers of an interrupted format, files that Linux, macOS and
- * Windows put on a new disk, and placeholders for empty directories in git.
+ * Files that do not count as data: leftovers of an interrupted format or of `rm -r DIR/*`, files
+ * that Linux, macOS and Windows put on a new disk, and placeholders for empty directories in git.
  */
 const NO_DATA: readonly string[] = [
   ...['.lock', `${META_PROPERTIES_FILE}.tmp`, 'lost+found'],
+  ...[CLEAN_SHUTDOWN_FILE, `${CLEAN_SHUTDOWN_FILE}.tmp`],
   ...['.DS_Store', '.fseventsd', '.Spotlight-V100', '.Trashes'],
   ...['.gitkeep', '.gitignore', '.keep'],
   ...['desktop.ini', 'Thumbs.db', '$RECYCLE.BIN', 'System Volume Information'],
 ];
 
-function isEmpty(disk: Disk, dir: string): boolean {
-  if (!disk.exists(dir)) return true;
-  return disk.list(dir).every(({ name }) => {
-    if (name !== METADATA_PARTITION) return NO_DATA.includes(name);
+/** Returns the name of one file or directory with data, or undefined if `dir` counts as empty. */
+function findData(disk: Disk, dir: string): string | undefined {
+  if (!disk.exists(dir)) return undefined;
+  return disk.list(dir).find(({ name }) => {
+    if (name !== METADATA_PARTITION) return !NO_DATA.includes(name);
     const path = `${dir}/${METADATA_PARTITION}`;
     const bootstrap = listSnapshots(disk, path).filter(({ id }) => id.offset === 0);
-    return bootstrap.length === disk.list(path).length;
-  });
+    return bootstrap.length < disk.list(path).length;
+  })?.name;
 }

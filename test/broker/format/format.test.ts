@@ -13,6 +13,8 @@ import { isUuid } from '../../../src/protocol/uuid';
 import { SnapshotReader } from '../../../src/raft/log/snapshots';
 import { readMetaProperties } from '../../../src/storage/log-dir/meta-properties';
 import { Machine } from '../../simulation/engine/machine';
+import type { CrashKind } from '../../simulation/engine/simulated-disk';
+import { FaultyDisk } from '../../storage/faulty-disk';
 import { TestWorld } from '../../support/world';
 
 const OPTIONS: FormatOptions = {
@@ -267,3 +269,49 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])(
     expect(readMetaProperties(disk, dir)?.nodeId).toBe(1);
   },
 );
+
+describe.each([
+  ['a controller', OPTIONS],
+  ['a broker', { ...OPTIONS, isController: false, initial: undefined }],
+])('the formatted directory of %s never claims a clean shutdown', (_, options) => {
+  const CLEAN = '/data/.kafka_cleanshutdown';
+
+  test.each<CrashKind>(['process-crash', 'power-loss'])('after a %s at any step', async (kind) => {
+    let hasCrashed = true;
+    for (let at = 0; hasCrashed; at++) {
+      const world = new TestWorld(at);
+      const machine = new Machine(world.simulation, world.networks, 'one', 1);
+      const { platform, proc } = machine.boot(silentLogger);
+      platform.disk.makeDir('/data');
+      await world.outcome(platform.disk.syncDir('/'));
+      await world.outcome(platform.disk.replace(CLEAN, Buffer.from('{"brokerEpoch":7}')));
+      machine.disk?.crashAt(at, (doPart) => machine.crash(kind, doPart));
+      let isDone = false;
+      const formatting = formatDirs(platform, options).finally(() => {
+        isDone = true;
+      });
+      // The rejection of a process that has crashed means nothing.
+      void Promise.allSettled([formatting]);
+      await world.simulation.run(world.simulation.nowMs + 60_000, () => isDone || proc.isOver);
+      hasCrashed = proc.isOver;
+      if (!hasCrashed) {
+        await formatting;
+        machine.crash(kind);
+      }
+      const { disk } = machine.boot(silentLogger).platform;
+      expect(disk.exists('/data/meta.properties') && disk.exists(CLEAN)).toBe(false);
+    }
+  });
+
+  test('even if an earlier attempt has removed the file without a sync', async () => {
+    const disk = new FaultyDisk();
+    const world = new TestWorld();
+    disk.makeDir('/data');
+    let syncedBeforeRename: string[] = [];
+    jest.spyOn(disk, 'rename').mockImplementation(() => {
+      syncedBeforeRename = [...disk.synced];
+    });
+    await world.outcome(formatDirs(world.machine('one', disk), options));
+    expect(syncedBeforeRename).toContain('/data/');
+  });
+});

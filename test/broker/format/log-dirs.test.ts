@@ -74,6 +74,15 @@ const write = (disk: Disk, path: string): void => {
   file.close();
 };
 
+/** Leaves only the hidden files that a node can have written, as `rm -r DIR/*` does. */
+function wipe(disk: Disk, dir: string): void {
+  if (disk.exists(dir)) disk.removeDir(dir);
+  disk.makeDir(dir);
+  for (const name of ['.gitignore', '.lock', '.kafka_cleanshutdown', '.kafka_cleanshutdown.tmp']) {
+    write(disk, `${dir}/${name}`);
+  }
+}
+
 describe('which directories a node has', () => {
   test('log.dirs wins over log.dir, and the first holds the metadata log', () => {
     const settings = settingsWith({ 'log.dir': '/old', 'log.dirs': '/a,/b' });
@@ -138,12 +147,39 @@ describe('a single node', () => {
     expect(readMetaProperties(disk, '/data')?.nodeId).toBe(1);
   });
 
-  test('rejects a directory with something else in it', async () => {
+  test.each([
+    ['its only directory', {}, ['/data']],
+    ['one of its directories', { 'log.dirs': '/a,/b' }, ['/b']],
+    ['all its directories', { 'log.dirs': '/a,/b', 'metadata.log.dir': '/m' }, ['/a', '/b', '/m']],
+  ])('formats %s after `rm -r DIR/*`, and forgets the shutdown', async (_, changes, wiped) => {
+    const { disk, start } = setUp();
+    await start(changes);
+    for (const dir of wiped) wipe(disk, dir);
+    await start(changes);
+    for (const dir of wiped) {
+      expect(readMetaProperties(disk, dir)?.nodeId).toBe(1);
+      expect(disk.exists(`${dir}/.kafka_cleanshutdown`)).toBe(false);
+    }
+  });
+
+  test.each([
+    ['its metadata directory', { 'metadata.log.dir': '/m' }, {}, '/m'],
+    ['a directory that it must not format', {}, { 'ottla.format.enable': 'false' }, '/data'],
+  ])('rejects %s after `rm -r DIR/*` like an empty one', async (_, before, after, dir) => {
+    const { disk, start, refusal } = setUp();
+    await start(before);
+    disk.removeDir(dir);
+    const expected = await refusal({ ...before, ...after });
+    wipe(disk, dir);
+    expect(await refusal({ ...before, ...after })).toBe(expected);
+  });
+
+  test('rejects a directory with something else in it, and names that', async () => {
     const { disk, refusal } = setUp();
-    disk.makeDir('/data');
+    wipe(disk, '/data');
     write(disk, '/data/thesis.txt');
     expect(await refusal()).toMatch(
-      /^\/data is not formatted, but not empty either: .*ottla storage format/,
+      /^\/data is not formatted, but not empty either: it contains thesis.txt\. .*storage format/,
     );
   });
 
@@ -151,7 +187,7 @@ describe('a single node', () => {
     const { disk, refusal } = setUp();
     disk.makeDir('/data/__cluster_metadata-0');
     write(disk, '/data/__cluster_metadata-0/00000000000000000000.log');
-    expect(await refusal()).toMatch(/not formatted, but not empty either/);
+    expect(await refusal()).toMatch('not empty either: it contains __cluster_metadata-0.');
   });
 
   test('formats a new empty directory with the cluster id of the other directories', async () => {
@@ -246,10 +282,12 @@ test.each([
   [{}, 'shared'],
   [{ 'ottla.format.enable': 'false' }, undefined],
   [{ 'log.dirs': '/data,/used' }, undefined],
+  [{ 'log.dirs': '/data,/wiped' }, 'shared'],
 ])('a new controller with %j is formatted for the cluster %s', async (changes, clusterId) => {
   const { world, machine, disk } = setUp();
   disk.makeDir('/used');
   write(disk, '/used/file');
+  wipe(disk, '/wiped');
   const settings = settingsWith({ 'ottla.format.cluster.id': 'shared', ...changes });
   await world.outcome(formatController(machine, settings, { kind: 'none' }));
   expect(readMetaProperties(disk, '/data')?.clusterId).toBe(clusterId);
