@@ -26,17 +26,21 @@ export function readMetaProperties(disk: Disk, dir: string): MetaProperties | un
   const version = properties.get('version');
   const clusterId = properties.get('cluster.id');
   const nodeId = properties.get('node.id');
+  const remedy = `Restore it from a backup, or move all files out of ${dir} to give up its data.`;
+  if (version === undefined) {
+    throw new MetaPropertiesError(`${path} is empty or has no version. ${remedy}`);
+  }
   if (version !== '1') {
     throw new MetaPropertiesError(
-      `${path} has version ${version ?? 'none'}, but only version 1 is supported.`,
+      `${path} has version ${version}, but only version 1 is supported.`,
     );
   }
   if (clusterId === undefined || nodeId === undefined || !/^\d+$/.test(nodeId)) {
-    throw new MetaPropertiesError(`${path} must contain cluster.id and node.id.`);
+    throw new MetaPropertiesError(`${path} must contain cluster.id and node.id. ${remedy}`);
   }
   const directoryId = properties.get('directory.id');
   if (directoryId !== undefined && !/^[\w-]{22}$/.test(directoryId)) {
-    throw new MetaPropertiesError(`${path} has a directory.id that is not valid.`);
+    throw new MetaPropertiesError(`${path} has a directory.id that is not valid. ${remedy}`);
   }
   return { clusterId, nodeId: Number(nodeId), directoryId };
 }

@@ -183,6 +183,22 @@ describe('a single node', () => {
     );
   });
 
+  test.each([
+    ['is empty', ''],
+    ['is full of zeros', '\0'.repeat(90)],
+    ['has lost its end', '#\ncluster.id=c\ndirec'],
+    ['has no node.id', 'version=1\ncluster.id=c'],
+    ['has half a directory.id', 'version=1\ncluster.id=c\nnode.id=1\ndirectory.id=x'],
+  ])('names a remedy that works if meta.properties %s', async (_, text) => {
+    const { disk, start, refusal } = setUp();
+    await start();
+    await disk.replace('/data/meta.properties', Buffer.from(text));
+    expect(await refusal()).toMatch('Restore it from a backup, or move all files out of /data');
+    wipe(disk, '/data');
+    await start();
+    expect(readMetaProperties(disk, '/data')?.nodeId).toBe(1);
+  });
+
   test('rejects a metadata log that has lost its meta.properties', async () => {
     const { disk, refusal } = setUp();
     disk.makeDir('/data/__cluster_metadata-0');
