@@ -65,6 +65,16 @@ test('if one direction is blocked, only the other one works', async () => {
   expect(client.bytes.toString()).toBe('back');
 });
 
+test('an isolated machine is also cut off from machines that start later', async () => {
+  world.networks.isolate('server');
+  const client = await connect('client');
+  await world.advance(5000);
+  expect(client.calls).toEqual([]);
+  world.networks.heal();
+  await world.advance(2000);
+  expect(client.calls).toEqual(['opened']);
+});
+
 test('a disconnected machine cannot be connected to until it is reconnected', async () => {
   world.networks.cut('client', 'server');
   const client = await connect('client');

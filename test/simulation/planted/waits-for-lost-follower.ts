@@ -10,7 +10,7 @@ export const waitsForLostFollower: PlantedBug = {
   name: 'waits-for-lost-follower',
   nodes: 3,
   maxSeeds: 60,
-  firstSeed: 10,
+  firstSeed: 20,
   needsLostNode: true,
   failure: /until all clients are idle \(busy: SimulatedProducer/,
   // The retries of an idempotent producer are duplicates, so they append nothing.
