@@ -25,3 +25,14 @@ export const plainAddress = (address: string): string => address.replace(/^::fff
  * each connection. Never show the key, or use it where Kafka uses the address, as in ACLs.
  */
 export const toHostKey = (address: string): string => (address === '::1' ? '127.0.0.1' : address);
+
+/**
+ * Hides the login and the query of a URL, which can be secret. The URL may be invalid, and a
+ * password may contain any character, so the login is taken to end at the last `@`.
+ */
+export function redactUrl(url: string): string {
+  const scheme = /^\w+:\/\//.exec(url)?.[0] ?? '';
+  const hostAndPath = url.slice(url.lastIndexOf('@') + 1, url.search(/[?#]|$/));
+  const login = url.includes('@') ? `${scheme}…@` : '';
+  return login + hostAndPath + (url.includes('?') ? '?…' : '');
+}

@@ -38,6 +38,12 @@ describe('a download', () => {
     await expect(download(redirect)).rejects.toThrow('status 302 and redirects to https://elsewh');
   });
 
+  test('does not show the query that a redirect repeats', async () => {
+    const redirect: RequestListener = (_, response) =>
+      response.writeHead(301, { location: 'https://elsewhere/keys?token=secret' }).end();
+    await expect(download(redirect)).rejects.toThrow(/redirects to https:\/\/elsewhere\/keys\?…$/);
+  });
+
   test('fails if the server does not respond in time', async () => {
     await expect(download(() => undefined, 20)).rejects.toThrow('no response within 20 ms');
   });

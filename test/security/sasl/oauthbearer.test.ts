@@ -435,3 +435,34 @@ describe('the settings', () => {
     expect(() => oauthBearer(world(properties))).toThrow(message);
   });
 });
+
+describe('the login and the query of the URL of the keys', () => {
+  const withUrl = (url: string) => world({ ...SIGNED, [`${PREFIX}.jwks.endpoint.url`]: url });
+
+  test.each([
+    [URL, URL],
+    ['https://ann:hunter2@identity.test/keys?key=hunter3', 'https://…@identity.test/keys?…'],
+    ['https://hunter2@identity.test/keys', 'https://…@identity.test/keys'],
+    ['https://ann:hunter/2@hunter3@identity.test/keys', 'https://…@identity.test/keys'],
+    ['https://ann:hunter#2@identity.test/keys', 'https://…@'],
+    ['https://identity.test/keys?user=ann@hunter2&key=hunter3', 'https://…@?…'],
+  ])('are not logged for a failed download or login: %s', async (url, shownUrl) => {
+    const recurring = jest.fn();
+    const context = { ...withUrl(url), logger: { ...silentLogger, recurring } };
+    const server = oauthBearer(context).createServer();
+    await authenticate(server, await provider.token());
+    expect(recurring.mock.calls[0][2]).toEqual({ url: shownUrl, error: 'the server is down' });
+    expect(server.rejection).toMatchObject({
+      fix: `check that the broker can read ${shownUrl}`,
+      clientMessage: '{"status":"invalid_token"}',
+    });
+  });
+
+  test.each([
+    ['htps://ann:hunter2@identity.test/keys?key=hunter3', 'htps://…@identity.test/keys?…'],
+    ['ann:hunter2@identity.test/keys', '…@identity.test/keys'],
+    ['file:///keys.json?key=hunter2', 'file:///keys.json?…'],
+  ])('are not in the error for the invalid URL %s', (url, shownUrl) => {
+    expect(() => oauthBearer(withUrl(url))).toThrow(`.url is ${shownUrl}, `);
+  });
+});

@@ -39,13 +39,15 @@ test('a node renews its token in time, and keeps it while the provider is down',
     response.writeHead(token === undefined ? 503 : 200).end(`{"access_token":"${token}"}`);
   });
   await new Promise<void>((resolve) => void provider.listen(0, '127.0.0.1', resolve).unref());
-  const tokenAt = loginAt(`http://127.0.0.1:${(provider.address() as AddressInfo).port}/token`);
+  const tokenAt = loginAt(
+    `http://127.0.0.1:${(provider.address() as AddressInfo).port}/token?key=secret`,
+  );
   expect([await tokenAt(0), await tokenAt(79)]).toEqual([tokens[0], tokens[0]]);
   expect(requests).toEqual([
     `POST Basic ${btoa('node:secret')} grant_type=client_credentials&scope=kafka`,
   ]);
   expect([await tokenAt(80), await tokenAt(190)]).toEqual([tokens[1], tokens[1]]);
-  await expect(tokenAt(200)).rejects.toThrow(/^http.* sent no token.*status 503/);
+  await expect(tokenAt(200)).rejects.toThrow(/^http.*\/token\?… sent no token.*status 503/);
   provider.close();
 });
 

@@ -9,6 +9,7 @@ import type {
   JWTHeaderParameters,
   JWTVerifyGetKey,
 } from 'jose' with { 'resolution-mode': 'import' };
+import { redactUrl } from '../../../base/addresses';
 import { OperatorError } from '../../../base/operator-error';
 import { errorMessage, systemErrorCode } from '../../../base/system-error';
 import { after, type MonotonicMs, monotonicMs } from '../../../base/times';
@@ -38,7 +39,9 @@ export class JsonWebKeys {
     this.#context = context;
     this.#url = context.settings.get('sasl.oauthbearer.jwks.endpoint.url') ?? '';
     const invalid = (reason: string): OperatorError =>
-      new OperatorError(`sasl.oauthbearer.jwks.endpoint.url is ${this.#url}, ${reason}.`);
+      new OperatorError(
+        `sasl.oauthbearer.jwks.endpoint.url is ${redactUrl(this.#url)}, ${reason}.`,
+      );
     if (!/^(https?|file):/i.test(this.#url)) {
       throw invalid('but it must start with https:, http: or file:');
     }
@@ -118,13 +121,14 @@ export class JsonWebKeys {
       this.#backoffMs = Math.min(Math.max(firstMs, 2 * this.#backoffMs), maxBackoffMs);
       this.#retryAtMs = after(this.#nowMs, this.#backoffMs);
       const event = 'cannot load the keys that verify OAUTHBEARER tokens';
-      logger.recurring('warn', event, { url: this.#url, error: errorMessage(error) }, this.#url);
+      const url = redactUrl(this.#url);
+      logger.recurring('warn', event, { url, error: errorMessage(error) }, this.#url);
       throw this.#unavailable;
     }
   }
 
   get #unavailable(): Error {
-    const fix = `check that the broker can read ${this.#url}`;
+    const fix = `check that the broker can read ${redactUrl(this.#url)}`;
     return invalidToken('the keys that verify tokens are not available', fix);
   }
 }

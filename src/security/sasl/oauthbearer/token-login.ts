@@ -3,6 +3,7 @@
  * file, or from itself if the token needs no signature.
  */
 import { fileURLToPath } from 'node:url';
+import { redactUrl } from '../../../base/addresses';
 import { OperatorError } from '../../../base/operator-error';
 import { errorMessage } from '../../../base/system-error';
 import { clientWallMs, type Files, type Platform } from '../../../platform/platform';
@@ -84,7 +85,7 @@ export async function requestToken(
     if (typeof token === 'string') return token;
     throw new Error('the response has no access_token');
   } catch (error) {
-    throw new Error(`${url} sent no token: ${errorMessage(error)}`);
+    throw new Error(`${redactUrl(url)} sent no token: ${errorMessage(error)}`);
   }
 }
 
