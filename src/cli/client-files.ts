@@ -101,9 +101,11 @@ export function shortenPath(path: string): string {
 function checkUserNames(users: readonly string[]): void {
   const invalidName = users.find((user) => !/^[\w.@-]+$/.test(user));
   if (invalidName !== undefined) {
+    // The text after the first invalid character can be a password, as in `ann:secret`.
+    const start = invalidName.replace(/([^\w.@-]).+/s, '$1…');
     throw new ExitError(
       USAGE,
-      `ottla: a user needs a name of letters, digits and . @ _ -, not '${invalidName}'.`,
+      `ottla: a user needs a name of letters, digits and . @ _ -, not '${start}'.`,
     );
   }
   // On Windows and macOS, `alice` and `Alice` would share a file, and then a password.

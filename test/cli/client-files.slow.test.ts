@@ -94,6 +94,8 @@ test('--users-file takes users with their passwords', async () => {
 
 test.each([
   [['--user', '../alice'], /a user needs a name/],
+  [['--user', 'ann:secret'], /a user needs a name .*, not 'ann:…'\.$/m],
+  [['--user', 'ann/secret:1'], /a user needs a name .*, not 'ann\/…'\.$/m],
   [['--tls', '--set', 'controller.quorum.voters=1@a:1,2@b:1'], /only for single nodes/],
   [['--tls', '--set', 'ssl.keystore.location=a.jks'], /'--tls' generates .* or ssl.keystore/],
   [['--user', 'ann', '--user', 'Ann'], /must differ in more than case/],
