@@ -2,6 +2,7 @@
 
 import type { Logger, Platform } from '../platform/platform';
 import type { RequestInterceptor } from '../server/dispatch';
+import { BROKER_SETTINGS } from '../settings/broker-settings';
 import { closestSetting } from '../settings/closest-setting';
 import { readListeners } from '../settings/listeners';
 import { type Properties, Settings } from '../settings/settings';
@@ -50,15 +51,34 @@ function warnOfIgnoredSettings(settings: Settings, log: Logger): void {
   if (ignoredNames.length > 0) {
     log.warn('settings have no effect in ottla', { settings: ignoredNames });
   }
+  // A missing backslash or equals sign in a properties file turns a secret into a name.
+  const fix = 'Remove that line, or end the line before it with a backslash.';
   for (const name of unknownNames) {
-    // A password or a line of a PEM key that stands alone in a properties file becomes a name.
-    if (!name.includes('.') && /^=?$/.test(properties.get(name) ?? '')) {
-      const fix = 'Remove that line, or end the line before it with a backslash.';
+    const value = properties.get(name)?.trim() ?? '';
+    if (!name.includes('.') && value === '') {
       log.warnOncePerMinute('unknown setting without a value', { fix });
+    } else if (!name.includes('.') && isRestOfPemKey(name, value)) {
+      log.warnOncePerMinute('unknown setting that looks like a part of a key', { fix });
     } else {
-      log.warn('unknown setting', { setting: name, closest: closestSetting(name) });
+      const setting = hidePasswordInName(name, value);
+      log.warn('unknown setting', { setting, closest: closestSetting(setting) });
     }
   }
+}
+
+/** The rest of a key starts with a long line of base64, or has its padding or its end marker. */
+const isRestOfPemKey = (name: string, value: string): boolean =>
+  /^[a-z\d+/]{48}/i.test(name) || value === '=' || value.includes('-----');
+
+/** Shortens `ssl.key.passwordsecret`, but not the name in `ssl.key.password.file=secret.txt`. */
+function hidePasswordInName(name: string, value: string): string {
+  const setting = BROKER_SETTINGS.definitions.find(
+    (known) => known.type === 'password' && name.includes(known.name),
+  );
+  if (setting === undefined) return name;
+  const end = name.indexOf(setting.name) + setting.name.length;
+  const isOnlyName = end === name.length || (name[end] === '.' && value !== '');
+  return isOnlyName ? name : `${name.slice(0, end)}…`;
 }
 
 /** For `beforeClients`. Undefined if there are no users, so that other nodes load no code. */

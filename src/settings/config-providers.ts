@@ -117,7 +117,11 @@ export class ConfigProviders {
       const value = this.resolve(name, text);
       const definition = findBrokerSetting(name);
       if (definition !== undefined && isSettingProblem(parseSetting(definition, value))) {
-        throw new OperatorError(`The value of ${text} is not valid for ${name}: correct it.`);
+        // The text around the placeholders can be a password.
+        const placeholders = text.match(PLACEHOLDER)?.join(' and ');
+        throw new OperatorError(
+          `The value of ${placeholders} is not valid for ${name}: correct it.`,
+        );
       }
       resolved.set(name, value);
     }

@@ -397,6 +397,7 @@ function textOf(type: SettingType, value: Exclude<SettingValue, null>): string {
 }
 
 function printed(type: SettingType, value: SettingValue): string {
+  if (type === 'password') return '[hidden]';
   if (Array.isArray(value)) return `[${value.join(', ')}]`;
   return value === null ? 'null' : textOf(type, value);
 }

@@ -6,7 +6,9 @@ import { readConfig } from '../../src/cli/container/redpanda/config';
 import { translate } from '../../src/cli/container/translate';
 import { parseJaasSections } from '../../src/cli/shared/jaas-file';
 import { readProperties } from '../../src/cli/shared/properties-file';
+import { startBroker } from '../../src/index';
 import { createLogger } from '../../src/platform/logging/logger';
+import { testSettings } from '../support/settings';
 import { singleNodeProperties } from '../support/single-node-properties';
 import { TestWorld } from '../support/world';
 import { ComposeFiles, withKafka } from './compose/files';
@@ -105,8 +107,8 @@ test('a JAAS file names a placeholder only if it is a whole value', async () => 
   await expectError(() => parse(`\${password}`), 'add -Dpassword=');
 });
 
-test('the lines of a key in a properties file that lack their backslashes', async () => {
-  const text = 'ssl.keystore.key=\nhunter2\nhunter3=\nhunter4==\nmistyped.setting=';
+/** Starts a node with these lines in its properties file, and returns its log. */
+async function startWithLines(text: string): Promise<string> {
   const file = place.file(text, 'server.properties');
   const properties = new Map([...singleNodeProperties('one'), ...readProperties(file)]);
   const lines: string[] = [];
@@ -114,7 +116,70 @@ test('the lines of a key in a properties file that lack their backslashes', asyn
   const world = new TestWorld();
   const platform = { ...world.machine('one'), log };
   await world.outcome(startNode({ platform, properties, localHost: () => 'one' }));
-  expect(lines.join()).toContain('unknown setting without a value');
-  expect(lines.join()).toContain('mistyped.setting');
-  expect(lines.join()).not.toContain('hunter');
+  return lines.join();
+}
+
+test('the lines of a key in a properties file that lack their backslashes', async () => {
+  const log = await startWithLines('ssl.keystore.key=\nhunter2\nhunter3=\nhunter4==');
+  expect(log).toContain('unknown setting without a value');
+  expect(log).not.toContain('hunter');
+});
+
+const FULL_LINE = 'hunter2'.padEnd(64, 'Ab');
+const END = '-----END PRIVATE KEY-----';
+
+test.each([
+  `${FULL_LINE} \\\n  hunter3== \\\n  ${END}`,
+  `${FULL_LINE} \\\n  ${FULL_LINE}`,
+  `${FULL_LINE}\\n\\\n  hunter3\\n\\\n  ${END}\\n`,
+  `hunter \\\n  ${END}`,
+  `hunter2+/==\\\n  ${END}`,
+  'hunter2== ',
+])('the rest of a key after a missing backslash: %j', async (rest) => {
+  const log = await startWithLines(`ssl.keystore.key=-----BEGIN PRIVATE KEY-----\n  ${rest}`);
+  expect(log).toContain('looks like a part of a key');
+  expect(log).not.toMatch(/hunter|without a value/);
+});
+
+describe.each(['ssl.key.password', 'listener.name.a.ssl.keystore.password', 'ottla.console.token'])(
+  '%s without its equals sign',
+  (name) => {
+    test.each(['hunter2', 'hunter2==', 'hunter.2:a', '.hunter2'])('before %s', async (password) => {
+      const log = await startWithLines(name + password);
+      expect(log).toContain(`setting: '${name}…'`);
+      expect(log).not.toMatch(/hunter|without a value/);
+    });
+  },
+);
+
+test.each([
+  ['num.partitons', '3'],
+  ['numPartitions', '3'],
+  ['KAFKA_LOG4J_ROOT_LOGLEVEL', 'WARN'],
+  ['transactionStateLogReplicationFactor', '1'],
+  ['ssl.keystore.locaton', ''],
+  ['ssl.keystore.password.file', 'hunter2'],
+  ['ssl.keystore.kye', '-----BEGIN PRIVATE KEY----- hunter2'],
+  ['plugin.ssl.key.password', 'hunter2'],
+])('the unknown setting %s is still named', async (name, value) => {
+  const log = await startWithLines(`${name}=${value}`);
+  expect(log).toContain(`setting: '${name}'`);
+  expect(log).not.toMatch(/hunter|without a value/);
+});
+
+describe('an invalid value of a password setting', () => {
+  const url = 'http://ann:hunter#2@registry:8081';
+
+  test('in the properties', async () => {
+    const start = () => testSettings({ 'ottla.registry.url': url });
+    await expectError(start, 'Invalid value [hidden] for configuration ottla.registry.url');
+  });
+
+  test.each([
+    [{ registryUrl: url }, 'Invalid value [hidden]'],
+    [{ registryUrl: new URL('http://ann:hunter2@registry') }, /string, not a URL\.$/],
+    [{ settings: { 'ssl.key.password': Buffer.from('hunter2') } }, /, not a Buffer\.$/],
+  ])('in the options %j', async (options, message) => {
+    await expectError(() => startBroker(options as never), message);
+  });
 });

@@ -118,6 +118,12 @@ test('the error for an invalid value shows the placeholder instead of the value'
   );
 });
 
+test('the error for an invalid value does not show a password next to the placeholder', () => {
+  expect(() => resolved('http://ann:a#b@${env:PASSWORD}', {}, 'ottla.registry.url')).toThrow(
+    /^The value of \$\{env:PASSWORD\} is not valid for ottla.registry.url: correct it.$/,
+  );
+});
+
 describe('every source of settings', () => {
   const lines = (settings: object) => Object.entries(settings).map((pair) => pair.join('='));
   const file = (name: string, text: string): string => {
