@@ -4,6 +4,9 @@ import { errorMessage, systemErrorCode } from '../../base/system-error';
 const UNTRUSTED_CLIENT =
   'the client has a certificate that ssl.truststore.location of this listener does not trust: ' +
   'add its CA there, or use another certificate in the client';
+/** Without key identifiers, OpenSSL cannot tell such a certificate from a self-signed one. */
+const SAME_SUBJECT =
+  'A certificate with the same subject as its CA counts as self-signed: give it another subject';
 const CERT_REJECTED =
   'the client does not accept the certificate of this broker: add its CA to the trust store of ' +
   'the client, and connect to a host name that the certificate contains';
@@ -32,7 +35,7 @@ const CLIENT_PROBLEMS: Readonly<Record<string, string>> = {
   UNABLE_TO_GET_ISSUER_CERT: UNTRUSTED_CLIENT,
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNTRUSTED_CLIENT,
   SELF_SIGNED_CERT_IN_CHAIN: UNTRUSTED_CLIENT,
-  DEPTH_ZERO_SELF_SIGNED_CERT: UNTRUSTED_CLIENT,
+  DEPTH_ZERO_SELF_SIGNED_CERT: `${UNTRUSTED_CLIENT}. ${SAME_SUBJECT}`,
   // Java clients send an alert instead, which says why.
   ECONNRESET: `the client closed the connection during the TLS handshake; perhaps ${CERT_REJECTED}`,
 };
@@ -70,7 +73,7 @@ const SERVER_PROBLEMS: Readonly<Record<string, string>> = {
   UNABLE_TO_GET_ISSUER_CERT: UNTRUSTED_NODE,
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNTRUSTED_NODE,
   SELF_SIGNED_CERT_IN_CHAIN: UNTRUSTED_NODE,
-  DEPTH_ZERO_SELF_SIGNED_CERT: UNTRUSTED_NODE,
+  DEPTH_ZERO_SELF_SIGNED_CERT: `${UNTRUSTED_NODE}. ${SAME_SUBJECT}`,
   ERR_SSL_WRONG_VERSION_NUMBER: PLAINTEXT_NODE,
   ERR_SSL_PACKET_LENGTH_TOO_LONG: PLAINTEXT_NODE,
 };

@@ -32,7 +32,11 @@ test.each([
   ],
   ['HTTP', () => sendPlain(node.port(), 'GET / HTTP/1.1\r\n\r\n'), /speaks HTTP/],
   ['no certificate', overTls({}), /has no certificate, but ssl\.client\.auth=required/],
-  ['a certificate of another CA', overTls(UNTRUSTED), /does not trust: add its CA/],
+  [
+    'a certificate of another CA',
+    overTls(UNTRUSTED),
+    /does not trust: add its CA.* same subject as its CA.* give it another subject/,
+  ],
   [
     'an old version of TLS',
     overTls({ ...CLIENT, maxVersion: 'TLSv1.1', minVersion: 'TLSv1', ciphers: 'ALL@SECLEVEL=0' }),
