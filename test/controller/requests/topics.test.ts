@@ -503,6 +503,14 @@ describe('DeleteTopics', () => {
     expect(harness.image.topicCount).toBe(2);
   });
 
+  test.each([
+    [{ name: 'x', topicId: ZERO }, 'This server does not host this topic-partition.'],
+    [{ name: null, topicId: uuid(5) }, 'This server does not host this topic ID.'],
+  ])("reports the missing topic %j with Kafka's sentence", (topic, errorMessage) => {
+    const { responses } = two().request(DeleteTopics, { topics: [topic], timeoutMs: 1000 });
+    expect(responses).toMatchObject([{ errorMessage }]);
+  });
+
   test('rejects a topic that is given both by name and by id', () => {
     const harness = two();
     const topicId = harness.image.topicByName('a')?.id ?? '';
