@@ -6,6 +6,7 @@ import { Readable } from 'node:stream';
 import { type RunningBroker, startBroker } from '../../src';
 import type { AdminCommand } from '../../src/cli/admin/command';
 import { CONSUME } from '../../src/cli/admin/consume';
+import { GROUPS } from '../../src/cli/admin/groups';
 import { PRODUCE } from '../../src/cli/admin/produce';
 import type { RegistryArgs } from '../../src/cli/admin/registry';
 import { runAdmin } from '../../src/cli/admin/run';
@@ -208,6 +209,13 @@ test('without a registry, consume says once how to get the fields, and a search 
   expect(search).toMatchObject(failure(1, /could not decode all/));
   await broker.produce('longs', [{ key: Buffer.from('000001a000000000', 'hex'), value: 'a' }]);
   expect(await run(CONSUME, { topic: 'longs', where: ['value = a'] })).toEqual(printed('a\n'));
+});
+
+test('consume does not ask for a registry for the formats of an internal topic', async () => {
+  await run(GROUPS.reset, { group: 'billing', topic: ['orders'], to: 'earliest', execute: true });
+  const result = await run(CONSUME, { topic: '__consumer_offsets', ...NO_REGISTRY });
+  expect(result).toMatchObject(failure(0, /`ottla log dump` decode it/));
+  expect(result.errors).not.toContain('registry');
 });
 
 test('an export and an import keep the bytes', async () => {

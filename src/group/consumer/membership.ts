@@ -2,6 +2,7 @@
 
 import { ApiError, Errors } from '../../protocol/errors';
 import {
+  createUnreleasedError,
   endSession,
   JOIN_EPOCH,
   LEAVE_STATIC_MEMBER_EPOCH,
@@ -27,10 +28,7 @@ export function checkReleased(
   if (owner === undefined || owner.classicMemberMetadata !== null) return;
   if (owner.memberId === memberId && settings.isLenient('static-member-rejoins')) return;
   if (group.assignmentOf(owner.memberId).memberEpoch === LEAVE_STATIC_MEMBER_EPOCH) return;
-  throw new ApiError(
-    Errors.UNRELEASED_INSTANCE_ID,
-    `The instance id ${instanceId} still belongs to member ${owner.memberId}.`,
-  );
+  throw createUnreleasedError(instanceId, owner.memberId);
 }
 
 /**

@@ -207,7 +207,9 @@ function commonSize(
   if (deciding.some((name) => sizeOf(name) !== size)) {
     const names = [...new Set(sources.length > 0 ? sources : group)].sort().slice(0, 100);
     const sizes = names.map((name) => `${name}=${sizeOf(name)}`).join(', ');
-    throw new PartitionCountMismatch(`Joined topics need equal partition counts, not ${sizes}.`);
+    throw new PartitionCountMismatch(
+      `The co-partitioned topics need equal partition counts, not ${sizes}.`,
+    );
   }
   const other = withFixedSize.find((name) => sizeOf(name) !== size);
   if (other === undefined) return size;

@@ -1,6 +1,11 @@
 /** Membership of a streams group: joining, changing, leaving and static members. */
 import { ApiError, Errors } from '../../protocol/errors';
-import { endSession, JOIN_EPOCH, LEAVE_STATIC_MEMBER_EPOCH } from '../epochs/sessions';
+import {
+  createUnreleasedError,
+  endSession,
+  JOIN_EPOCH,
+  LEAVE_STATIC_MEMBER_EPOCH,
+} from '../epochs/sessions';
 import { replaceMember } from '../epochs/static-members';
 import type { RebalanceCause } from '../rebalance-history';
 import { joinTimer, rebalanceTimer } from '../timers';
@@ -26,10 +31,7 @@ export function admit(
       !mayRejoin &&
       group.assignmentOf(predecessor.memberId).memberEpoch !== LEAVE_STATIC_MEMBER_EPOCH
     ) {
-      throw new ApiError(
-        Errors.UNRELEASED_INSTANCE_ID,
-        `The instance id ${instanceId} still belongs to member ${predecessor.memberId}.`,
-      );
+      throw createUnreleasedError(instanceId, predecessor.memberId);
     }
     const store = { memberRecord, assignmentRecord, erase: (id: string) => erase(update, id) };
     return replaceMember<Member, Assignment>(update, predecessor, memberId, store);

@@ -43,8 +43,11 @@ describe('the layout of a topology', () => {
   });
 
   test.each([
-    ['a2,b5,&', '2 Joined topics need equal partition counts, not a2=2, b5=5.'],
-    ['a2,>r,>u|<r:3,<u:4,&', '2 Joined topics need equal partition counts, not r=3, u=4.'],
+    ['a2,b5,&', '2 The co-partitioned topics need equal partition counts, not a2=2, b5=5.'],
+    [
+      'a2,>r,>u|<r:3,<u:4,&',
+      '2 The co-partitioned topics need equal partition counts, not r=3, u=4.',
+    ],
     ['a2,<r:3,&', '2 The topology gives the repartition topic r 3 partitions, but it needs 2'],
     ['a2,b5,&|missing', '1 Source topics missing are missing.'],
     ['z,x|y,x', '1 Source topics x, y, z are missing.'],

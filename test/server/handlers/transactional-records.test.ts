@@ -158,6 +158,14 @@ describe('the first batch of a transaction in a partition', () => {
     },
   );
 
+  test('gets the reason why the coordinator cannot verify its transaction', async () => {
+    const { node, client } = await broker();
+    node.coordinator.says = () => Errors.NOT_COORDINATOR;
+    expect(await produce(node, client, {})).toMatchObject({
+      errorMessage: 'The coordinator cannot verify the transaction yet: NOT_COORDINATOR.',
+    });
+  });
+
   test('can be rejected for one partition and appended to another', async () => {
     const { node, client } = await broker();
     node.coordinator.says = (_, partition) =>

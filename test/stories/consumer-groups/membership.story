@@ -129,7 +129,7 @@
   info rebalance started: member joined (A)
   g is Stable 2/2 [A@2 t:0+1+2+3]
 > B enters instance=a
-  B: UNRELEASED_INSTANCE_ID: The instance id a still belongs to member A.
+  B: UNRELEASED_INSTANCE_ID: The instance id a still belongs to member A. Give each running client its own group.instance.id. After a crash, wait until the old session has timed out.
 > A exits temporarily
   A: epoch -2
   g is Reconciling 2/2 [A@-2 t:0+1+2+3]

@@ -85,7 +85,7 @@
   A: epoch 2, gets 0_0,0_1,0_2,0_3
   g is Stable 2/2 [A@2 0_0,0_1,0_2,0_3]
 > B joins instance=a
-  B: UNRELEASED_INSTANCE_ID: The instance id a still belongs to member A.
+  B: UNRELEASED_INSTANCE_ID: The instance id a still belongs to member A. Give each running client its own group.instance.id. After a crash, wait until the old session has timed out.
 > A leaves temporarily
   A: epoch -2
   g is Reconciling 2/2 [A@-2 0_0,0_1,0_2,0_3]

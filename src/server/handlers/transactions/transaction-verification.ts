@@ -226,7 +226,7 @@ function rejection(code: ErrorCode, support: TransactionSupport): Verification {
   if (!isPreviousEnding && !UNAVAILABLE.has(errorCode)) {
     return { kind: 'rejected', errorCode, message: null };
   }
-  const message = `The coordinator cannot confirm the transaction yet: ${errorName(errorCode)}.`;
+  const message = `The coordinator cannot verify the transaction yet: ${errorName(errorCode)}.`;
   return { kind: 'rejected', errorCode: Errors.NOT_ENOUGH_REPLICAS, message };
 }
 
