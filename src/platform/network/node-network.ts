@@ -102,6 +102,9 @@ class NodeNetwork implements Network {
       socket.connect({ host, port, noDelay: true, lookup: sharedLookup });
     }
     this.#release(socket);
+    // Node forgets `unref` when it tries another address of the host. Repeating it before `connect`
+    // would not help, because a pending attempt keeps the process alive in any case.
+    socket.once('connect', () => this.#release(socket));
     link.attach(socket, usesDataEvents);
     socket.once(tls === undefined ? 'connect' : 'secureConnect', () => {
       if (tls !== undefined && this.#readsInPlace) loadTls().decryptIntoSharedMemory(socket, link);
