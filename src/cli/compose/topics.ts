@@ -8,7 +8,7 @@ import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import type { PlannedTopic } from '../../broker/plan/node-plan';
 import { RPK_OPTIONS } from '../container/redpanda/rpk-options';
-import { splitRpkArgs } from '../container/redpanda/settings';
+import { extractStartFlags, splitRpkArgs } from '../container/redpanda/settings';
 import { ExitError } from '../shared/output';
 import { parseSettingPairs } from '../shared/values';
 import { hasKafkaImage, START_PROGRAM } from './brokers';
@@ -292,9 +292,10 @@ function hasAlternativeStarts(calls: readonly Call[]): boolean {
 }
 
 function startsBroker({ program, args }: Call): boolean {
+  // A command for Redpanda's image can omit the entry point, and have several words in one item.
+  if (extractStartFlags([program, ...args]) !== undefined) return true;
   if (program === 'rpk' || program === 'redpanda') return args.includes('start');
-  // A command for Redpanda's image can consist of only the arguments of its entry point.
-  return program === 'start' || START_PROGRAM.test(program);
+  return START_PROGRAM.test(program);
 }
 
 function skipsUsers(call: Call, calls: readonly Call[]): boolean {

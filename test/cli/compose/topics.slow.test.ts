@@ -262,6 +262,19 @@ test("the broker's own command and hooks create topics, and --topics wins", asyn
   expect(topics).toMatchObject([{ topic: 'a', partitions: 5 }, { topic: 'b' }]);
 });
 
+test.each([
+  [['redpanda', 'start', '--smp', '1']],
+  [['redpanda start', '--smp 1']],
+  [['redpanda start --smp 1']],
+  [['redpanda', 'start --smp 1']],
+  [['rpk redpanda start', '--smp 1']],
+  [['start --smp 1']],
+  [['redpanda start --set redpanda.auto_create_topics_enabled=true']],
+])('no note says that ottla skips the start of Redpanda in %j', async (command) => {
+  const { notes } = await place.read(withKafka({ image: 'redpandadata/redpanda', command }));
+  expect(notes).not.toContainEqual(expect.stringContaining('ottla does not'));
+});
+
 test('a note names other changes that ottla does not make', async () => {
   const { notes } = await readScript('CREATE --topic a; kafka-acls --add --topic a');
   expect(notes).toEqual(['service init: ottla does not run its kafka-acls.']);
