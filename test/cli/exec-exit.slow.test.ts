@@ -1,9 +1,11 @@
 /** The ways in which a real `ottla exec` ends. Only a complete success may give exit code 0. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, renameSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { join } from 'node:path';
-import { runOrThrow, Server } from '../../compat-tests/support/process';
+import { run, runOrThrow, Server } from '../../compat-tests/support/process';
 import { connectBroker } from '../../src';
 import { COMMAND, ENV, Sandbox } from './command';
 
@@ -67,6 +69,31 @@ describe('the command', () => {
       exitCode,
       stderr: expect.stringContaining(message),
     });
+  });
+});
+
+describe('ottla ends with the right exit code', () => {
+  test.each([
+    ['succeeds', ['true'], 0, /^$/],
+    ['fails', ['sh', '-c', 'exit 7'], 7, /add --log-file FILE\.\n$/],
+    ['cannot be run', ['./missing'], 127, /command not found/],
+    ['follows an unknown option', ['--unknown', 'true'], 2, /no option --unknown/],
+  ])('despite an open timer if the command %s', async (_, args, exitCode, message) => {
+    place.write('timer.js', 'setInterval(() => {}, 1000);');
+    const options = { env: { ...ENV, NODE_OPTIONS: '--require ./timer.js' }, cwd: place.dir };
+    expect(await run(process.execPath, [COMMAND, 'exec', ...args], options)).toMatchObject({
+      exitCode,
+      stderr: expect.stringMatching(message),
+    });
+  });
+
+  test.each([0, 7])('if nobody reads its output any more: %i', async (exitCode) => {
+    // With --console, ottla also prints something if the command succeeds.
+    const args = [COMMAND, 'exec', '--console', '--', 'sh', '-c', `exit ${exitCode}`];
+    const exec = spawn(process.execPath, args, { env: { ...process.env, ...ENV }, cwd: place.dir });
+    exec.stdout.destroy();
+    exec.stderr.destroy();
+    expect(await once(exec, 'exit')).toEqual([exitCode, null]);
   });
 });
 

@@ -1,7 +1,12 @@
 import { DirLockedError } from '../../src/base/dir-locked-error';
 import { InvariantError } from '../../src/base/invariant';
 import { OperatorError } from '../../src/base/operator-error';
-import { ExitError, reportCrash, reportFailure } from '../../src/cli/shared/output';
+import {
+  ExitError,
+  exitAfterOutput,
+  reportCrash,
+  reportFailure,
+} from '../../src/cli/shared/output';
 import { diskError } from '../../src/platform/disk/disk-error';
 import { CorruptLogError, StorageError } from '../../src/storage/errors';
 import { MetaPropertiesError } from '../../src/storage/log-dir/meta-properties';
@@ -61,4 +66,35 @@ test('any other error is printed with its stack, with exit code 1', () => {
 test('an I/O error of a running node has exit code 1', () => {
   const { exitCode } = capture(() => reportCrash(diskError('EIO', 'read', '/data')));
   expect(exitCode).toBe(1);
+});
+
+describe('exitAfterOutput', () => {
+  beforeEach(() => jest.useFakeTimers());
+  afterEach(() => {
+    jest.useRealTimers();
+    jest.restoreAllMocks();
+  });
+
+  test.each(['stdout', 'stderr'] as const)('waits for a slow reader of %s', (name) => {
+    const streams = { stdout: { writableLength: 0 }, stderr: { writableLength: 0 } };
+    jest.spyOn(process, 'stdout', 'get').mockReturnValue(streams.stdout as typeof process.stdout);
+    jest.spyOn(process, 'stderr', 'get').mockReturnValue(streams.stderr as typeof process.stderr);
+    const exit = jest.spyOn(process, 'exit').mockReturnValue(undefined as never);
+
+    streams[name].writableLength = 1;
+    exitAfterOutput();
+    jest.advanceTimersByTime(60_000);
+    expect(exit).not.toHaveBeenCalled();
+
+    streams[name].writableLength = 0;
+    jest.advanceTimersToNextTimer();
+    // Without an argument, the process keeps its exit code.
+    expect(exit.mock.calls).toEqual([[]]);
+  });
+
+  test('lets a process with nothing open end by itself', () => {
+    const startTimer = jest.spyOn(globalThis, 'setInterval');
+    exitAfterOutput();
+    expect(startTimer.mock.results[0]?.value.hasRef()).toBe(false);
+  });
 });

@@ -24,6 +24,7 @@ export const FAILED = 1;
 export const USAGE = 2;
 /** The exit code for a bug in ottla (`EX_SOFTWARE` in sysexits.h). */
 const BUG = 70;
+const EXIT_CHECK_INTERVAL_MS = 1000;
 
 /** Prints to standard output, which is reserved for results, because scripts read it. */
 export function printLine(line: string): void {
@@ -40,6 +41,16 @@ export const write = (data: string | Buffer): Promise<void> =>
 export function isClosedPipe(error: unknown): boolean {
   const code = systemErrorCode(error);
   return code === 'EPIPE' || code === 'EOF';
+}
+
+/**
+ * Ends the process once its output is written, unless it ends by itself first. That is preferred,
+ * because `process.exit` can abort Node.js on Windows (nodejs/node#56645).
+ */
+export function exitAfterOutput(): void {
+  setInterval(() => {
+    if (process.stdout.writableLength === 0 && process.stderr.writableLength === 0) process.exit();
+  }, EXIT_CHECK_INTERVAL_MS).unref();
 }
 
 /** Prints an error, a warning or a note to standard error. */
