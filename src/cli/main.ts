@@ -13,7 +13,7 @@ import type * as Container from './container/command';
 import type * as Redpanda from './container/redpanda/start';
 import { KAFKA_TOOLS } from './kafka-scripts';
 import type * as Scripts from './kafka-scripts/run';
-import { ExitError, exitAfterOutput, isClosedPipe, reportFailure, USAGE } from './shared/output';
+import { ExitError, exitAfterOutput, reportFailure, USAGE } from './shared/output';
 
 // image/build/layout.sh creates a link for each tool.
 export { KAFKA_TOOLS };
@@ -21,20 +21,13 @@ export { KAFKA_TOOLS };
 /** Runs the command line for `launcher.ts`. If that fails, prints why and sets the exit code. */
 export async function main(args: readonly string[], importYargs: ImportYargs): Promise<void> {
   claimProcess();
-  const isExec = args[0] === 'exec';
-  if (isExec) {
-    // A reader such as `head` can leave before the report. That must not change the exit code.
-    process.stderr.on('error', (error) => {
-      if (!isClosedPipe(error)) throw error;
-    });
-  }
   try {
     await dispatch(args, importYargs);
   } catch (error) {
     process.exitCode = reportFailure(error);
   }
   // Whatever is still open, a CI job must end with its command.
-  if (isExec) exitAfterOutput();
+  if (args[0] === 'exec') exitAfterOutput();
 }
 
 /** Loading yargs takes longer than starting a broker, so it gets only what nothing else handles. */

@@ -1,6 +1,4 @@
 /** The ways in which a real `ottla exec` ends. Only a complete success may give exit code 0. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync, renameSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { constants } from 'node:os';
@@ -85,15 +83,6 @@ describe('ottla ends with the right exit code', () => {
       exitCode,
       stderr: expect.stringMatching(message),
     });
-  });
-
-  test.each([0, 7])('if nobody reads its output any more: %i', async (exitCode) => {
-    // With --console, ottla also prints something if the command succeeds.
-    const args = [COMMAND, 'exec', '--console', '--', 'sh', '-c', `exit ${exitCode}`];
-    const exec = spawn(process.execPath, args, { env: { ...process.env, ...ENV }, cwd: place.dir });
-    exec.stdout.destroy();
-    exec.stderr.destroy();
-    expect(await once(exec, 'exit')).toEqual([exitCode, null]);
   });
 });
 

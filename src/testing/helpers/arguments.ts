@@ -65,9 +65,7 @@ export const IDLE_OPTIONS = {
 export function check(caller: Caller, name: Text, value: unknown, valueRule: Rule): void {
   const expected = valueRule(value);
   if (expected === undefined) return;
-  // Users pass these in place of a string with a password or a key.
-  const secretType = ['URL', 'Buffer'].find((type) => value?.constructor?.name === type);
-  const actual = secretType === undefined ? inspect(value, ONE_SHORT_LINE) : `a ${secretType}`;
+  const actual = inspect(value, ONE_SHORT_LINE);
   throw new ArgumentError(
     (language) =>
       `${formatCaller(caller, language)}: ${formatText(name, language)} must be ${expected}, ` +
