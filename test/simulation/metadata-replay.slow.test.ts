@@ -167,11 +167,7 @@ test('records that one node has deleted are read from another; if all have, that
 describe('a node whose checkpoints miss a topic', () => {
   const scenario = {
     ...withFewClients(
-      drawScenario(new RandomStream(1, 'scenario'), {
-        ...DEFAULT_LIMITS,
-        nodes: 3,
-        lostNodeProbability: 0,
-      }),
+      drawScenario(new RandomStream(1, 'scenario'), { ...DEFAULT_LIMITS, nodes: 3 }),
     ),
     safetyMs: 5000,
     shape: { ...defaultLayout(3), snapshotBytes: 100 },

@@ -67,6 +67,13 @@ test('connections share a request for a token, and pause after a failure', async
   expect(download).toHaveBeenCalledTimes(2);
 });
 
+test("the error for missing credentials does not show the login in the provider's URL", () => {
+  const url = 'https://node:secret@identity.test/token';
+  const settings = testSettings({ 'sasl.oauthbearer.token.endpoint.url': url }).ofListener('NODES');
+  const logIn = () => tokenLogin(settings, 'sasl.jaas.config', new Map(), {} as never);
+  expect(logIn).toThrow('must log in at https://…@identity.test/token: set sasl.');
+});
+
 test('the settings for the provider win over the options of the login module', async () => {
   const download = jest.fn().mockResolvedValue(Buffer.from('{}'));
   const tokenAt = loginAt('https://identity.test/token', { download } as unknown as Network, {

@@ -126,7 +126,8 @@ function providerTokens(
     options.get('clientSecret');
   if (id === undefined || secret === undefined) {
     throw new OperatorError(
-      `This node must log in at ${url}: set sasl.oauthbearer.client.credentials.client.id and ` +
+      `This node must log in at ${redactUrl(url)}: set ` +
+        'sasl.oauthbearer.client.credentials.client.id and ' +
         'sasl.oauthbearer.client.credentials.client.secret.',
     );
   }
