@@ -36,7 +36,7 @@ const USAGE = `Usage: npm run simulate -- [options]
   --focus KIND    each simulation has a group of this type, share or streams, and few other clients
   --lost-node     in each simulation, the clients must finish without one node; --nodes is then 3
                   by default
-  --plain         no simulation has a share group or a streams group
+  --plain         no simulation has a share group, a streams group or a lost node by chance
   --days D        runs three nearly idle nodes for D simulated days and reports their resource usage
   --plant NAME    adds this bug from planted/ to the broker
   --compaction    with --seeds: crashes a compacted log at each of its disk operations
@@ -46,10 +46,11 @@ const USAGE = `Usage: npm run simulate -- [options]
 
 /** The simulations that CI runs, by number of nodes. */
 const CI_WORLDS = [
-  { nodes: 1, seeds: 4, allSeeds: 40, losesNode: false },
-  { nodes: 3, seeds: 1, allSeeds: 12, losesNode: false },
-  { nodes: 3, seeds: 1, allSeeds: 8, losesNode: true },
+  { nodes: 1, seeds: 4, allSeeds: 40 },
+  { nodes: 3, seeds: 1, allSeeds: 12 },
 ];
+/** CI also loses one of three nodes. Today, the first two seeds lose a broker after its restart. */
+const CI_LOST_NODE_SEEDS = { seeds: [7, 8], allSeeds: [7, 8, 9, 10, 11, 12] };
 /** Up to this seed, a complete run of CI runs each simulation twice. Others repeat only seed 1. */
 const LAST_REPEATED_SEED = 6;
 /** A sample has one in this many seeds and planted bugs. */
@@ -219,14 +220,14 @@ function* worlds(values: {
   readonly all: boolean;
   readonly plain: boolean;
 }): Generator<WorldOptions> {
-  // CI has its own simulations for share groups and streams groups.
-  const newGroupProbability = values.ci || values.plain ? 0 : 0.25;
+  // CI has its own simulations for share groups, streams groups and lost nodes.
+  const probability = values.ci || values.plain ? 0 : 0.25;
   const world = (seed: number, nodes = Number(values.nodes ?? 1), losesNode = values.losesNode) =>
     worldOf(seed, {
       nodes,
       focus: values.focus,
-      newGroupProbability,
-      ...(losesNode && { lostNodeProbability: 1 }),
+      newGroupProbability: probability,
+      lostNodeProbability: losesNode ? 1 : probability,
     });
   if (values.replay !== undefined) {
     const story = JSON.parse(readFileSync(values.replay, 'utf8')) as Story;
@@ -237,15 +238,17 @@ function* worlds(values: {
     const [first = 1, last = first] = values.seeds.split('..').map(Number);
     for (let seed = first; seed <= last; seed += 1) yield world(seed);
   } else if (values.ci) {
-    for (const { nodes, seeds, allSeeds, losesNode } of CI_WORLDS) {
+    for (const { nodes, seeds, allSeeds } of CI_WORLDS) {
       const last = values.all ? allSeeds : seeds;
       // Seed 1 is in every sample, so that the traces of two runs are always compared.
-      yield world(1, nodes, losesNode);
+      yield world(1, nodes);
       const others = Array.from({ length: last - 1 }, (_, index) => index + 2);
-      const name = `seeds for --nodes ${nodes}${losesNode ? ' --lost-node' : ''}`;
-      for (const seed of sampleOf(name, others, values.sample)) {
-        yield world(seed, nodes, losesNode);
+      for (const seed of sampleOf(`seeds for --nodes ${nodes}`, others, values.sample)) {
+        yield world(seed, nodes);
       }
+    }
+    for (const seed of CI_LOST_NODE_SEEDS[values.all ? 'allSeeds' : 'seeds']) {
+      yield world(seed, 3, true);
     }
   } else {
     const untilMs = performance.now() + Number(values.hours ?? 'Infinity') * 3_600_000;
@@ -375,8 +378,7 @@ class Run {
     print(causes(report.failure).replace(/^/gm, '  '));
     const focus = options.limits?.focus;
     const option = `${nodes === 1 ? '' : ` --nodes ${nodes}`}${focus ? ` --focus ${focus}` : ''}`;
-    const isPlain = focus === undefined && options.limits?.newGroupProbability === 0;
-    const plain = isPlain ? ' --plain' : '';
+    const plain = options.limits?.newGroupProbability ? '' : ' --plain';
     const lost = options.limits?.lostNodeProbability === 1 ? ' --lost-node' : '';
     print(`  to reproduce: npm run simulate -- --seed ${failed.seed}${option}${plain}${lost}`);
     const { seed, scenario, faults } = report;

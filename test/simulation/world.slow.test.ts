@@ -3,11 +3,14 @@ import { isSampling, sampleSeeds } from '../support/variants';
 import { startBrokerNode } from './broker-node';
 import { RandomStream } from './engine/random-stream';
 import { plantedBugNamed } from './planted/all-bugs';
+import { withFewClients } from './planted/few-clients';
 import { withPlanted } from './planted/planted-bug';
 import { runSeed } from './run-seed';
 import { firstFailure, plantedWorld } from './searches';
 import { shrink } from './shrink';
+import { defaultLayout } from './world/cluster-layout';
 import { describeFault, drawFaults, type Fault } from './world/faults';
+import { DEFAULT_LIMITS, drawScenario } from './world/scenario';
 import type { WorldOptions } from './world/world';
 
 /** A short simulation of one node. `beforeStart` runs at each of its starts. */
@@ -38,6 +41,27 @@ test('a correct node passes with all kinds of faults', async () => {
   }
   if (!isSampling()) expect(crashes).toBeGreaterThan(2);
 });
+
+test.each(['process-crash', 'power-loss', 'pause', 'cut'] as const)(
+  'a node that is lost by a %s is fenced, and stays so until the clients have finished',
+  async (kind) => {
+    const scenario = {
+      ...withFewClients(drawScenario(new RandomStream(1, 'scenario'), DEFAULT_LIMITS)),
+      nodes: 3,
+      shape: defaultLayout(3),
+      safetyMs: 0,
+      lostNode: { node: 2, kind, workMs: 25_000 },
+    };
+    const lines: string[] = [];
+    const log = (line: string) => lines.push(line);
+    const report = await runSeed({ seed: 1, startNode: startBrokerNode, scenario, log });
+    expect(report.failure).toBeUndefined();
+    const events: string[] =
+      lines.join('\n').match(/is lost|have ended|(un)?fenced(?=.*"brokerId":2)/g) ?? [];
+    const sinceLoss = new Set(events.slice(events.indexOf('is lost')));
+    expect([...sinceLoss]).toEqual(['is lost', 'fenced', 'have ended', 'unfenced']);
+  },
+);
 
 test('all kinds of faults occur', () => {
   const plan = { nodes: 3, safetyMs: 300_000, meanGapMs: 1000 };

@@ -37,7 +37,8 @@ export function drawLostNode(
   const plan = {
     node: rng.pick(nodes),
     kind: rng.pick<LossKind>([crash, 'pause', 'cut']),
-    workMs: rng.between(0, 3000),
+    // The longest time outlasts a broker's session, so work also starts after its fencing.
+    workMs: rng.pick([0, 1000, 3000, 12_000]),
   };
   if (rng.chance(0.35)) return plan;
   const restart = {

@@ -101,7 +101,6 @@ export const DEFAULT_LIMITS: ScenarioLimits = {
   maxTransactors: 3,
   consumerGroupProbability: 0.5,
   tinyTurnsProbability: 0.3,
-  lostNodeProbability: 0.3,
   minSafetyMs: 10_000,
   maxSafetyMs: 40_000,
 };

@@ -207,7 +207,7 @@ export class World {
     }
     if (lostNode !== undefined) {
       this.#heal();
-      await this.#until(() => this.#areInSync(), LIVENESS_LIMIT_MS, 'the lost node is in sync');
+      await this.#until(() => this.#areInSync(), LIVENESS_LIMIT_MS, 'the lost node has rejoined');
     }
     await this.#verify();
     for (const { id, internals, metadataLog } of this.#nodes) {
