@@ -383,7 +383,7 @@ export class ReplicaManager {
     else assignments.assign(topicId, index, directoryId);
   }
 
-  /** While partitions have followers, removes lagging ones from the ISR, as often as Kafka does. */
+  /** While partitions have followers, stops waiting for lagging ones, as often as Kafka checks. */
   #scheduleIsrCheck(): void {
     if (this.#isrTimer !== undefined || this.#isClosed) return;
     const { clock, replicaLagTimeMaxMs } = this.options;

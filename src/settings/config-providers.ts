@@ -118,10 +118,8 @@ export class ConfigProviders {
       const definition = findBrokerSetting(name);
       if (definition !== undefined && isSettingProblem(parseSetting(definition, value))) {
         // The text around the placeholders can be a password.
-        const placeholders = text.match(PLACEHOLDER)?.join(' and ');
-        throw new OperatorError(
-          `The value of ${placeholders} is not valid for ${name}: correct it.`,
-        );
+        const shown = text.match(PLACEHOLDER)?.join(' and ');
+        throw new OperatorError(`The value of ${shown} is not valid for ${name}: correct it.`);
       }
       resolved.set(name, value);
     }

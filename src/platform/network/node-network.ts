@@ -102,8 +102,7 @@ class NodeNetwork implements Network {
       socket.connect({ host, port, noDelay: true, lookup: sharedLookup });
     }
     this.#release(socket);
-    // Node forgets `unref` when it tries another address of the host. Repeating it before `connect`
-    // would not help, because a pending attempt keeps the process alive in any case.
+    // Node forgets `unref` when it tries another address of the host, so repeat it once connected.
     socket.once('connect', () => this.#release(socket));
     link.attach(socket, usesDataEvents);
     socket.once(tls === undefined ? 'connect' : 'secureConnect', () => {

@@ -195,7 +195,7 @@ export class LeaderState {
 
   /**
    * Records were appended from `offset` on. An ISR member that had everything before was caught up
-   * until now: while a partition is idle, only the fetches of other followers are recorded.
+   * until now: while a partition is idle, only fetches from outside the ISR are recorded.
    */
   appended(offset: Offset, nowMs: MonotonicMs): void {
     for (const [id, follower] of this.#followers) {
