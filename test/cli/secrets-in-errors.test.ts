@@ -175,7 +175,11 @@ describe('an invalid value of a password setting', () => {
     await expectError(start, 'Invalid value [hidden] for configuration ottla.registry.url');
   });
 
-  test('in the options', async () => {
-    await expectError(() => startBroker({ registryUrl: url }), 'Invalid value [hidden]');
+  test.each([
+    [{ registryUrl: url }, 'Invalid value [hidden]'],
+    [{ registryUrl: new URL('http://ann:hunter2@registry') }, /string, not a URL\.$/],
+    [{ settings: { 'ssl.key.password': Buffer.from('hunter2') } }, /, not a Buffer\.$/],
+  ])('in the options %j', async (options, message) => {
+    await expectError(() => startBroker(options as never), message);
   });
 });

@@ -65,7 +65,9 @@ export const IDLE_OPTIONS = {
 export function check(caller: Caller, name: Text, value: unknown, valueRule: Rule): void {
   const expected = valueRule(value);
   if (expected === undefined) return;
-  const actual = inspect(value, ONE_SHORT_LINE);
+  // Users pass these in place of a string with a password or a key.
+  const secretType = ['URL', 'Buffer'].find((type) => value?.constructor?.name === type);
+  const actual = secretType === undefined ? inspect(value, ONE_SHORT_LINE) : `a ${secretType}`;
   throw new ArgumentError(
     (language) =>
       `${formatCaller(caller, language)}: ${formatText(name, language)} must be ${expected}, ` +
