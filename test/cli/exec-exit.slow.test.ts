@@ -86,6 +86,14 @@ describe('ottla ends with the right exit code', () => {
   });
 });
 
+test('an option before exec is refused, because the command would not run', async () => {
+  const args = [COMMAND, '--nodes', '3', 'exec', '--', 'true'];
+  expect(await run(process.execPath, args, { env: ENV, cwd: place.dir })).toMatchObject({
+    exitCode: 2,
+    stderr: 'ottla: put the options after `exec`.\n',
+  });
+});
+
 describe('a signal to ottla', () => {
   test.each(['SIGTERM', 'SIGINT'] as const)(
     'ends a start that hangs, and the command never runs: %s',

@@ -32,7 +32,7 @@ interface Command {
   readonly configure: (yargs: Argv, args: readonly string[]) => Argv;
   /**
    * Receives the options that `configure` has declared. yargs has parsed them by that declaration,
-   * so a handler can cast them. Missing if a subcommand or `main.ts` runs the command.
+   * so a handler can cast them. Missing if a subcommand runs the command.
    */
   readonly run?: (argv: unknown) => Promise<void>;
 }
@@ -54,6 +54,8 @@ const COMMANDS: readonly Command[] = [
     description: 'run a command, such as tests, with a broker',
     configure: (yargs) =>
       yargs.usage('$0 exec [file] [options] -- <command> [arguments]').options(BROKER_FLAGS),
+    // `main.ts` runs it only as the first argument. Doing nothing would pass for a green test run.
+    run: () => Promise.reject(new ExitError(USAGE, 'ottla: put the options after `exec`.')),
   },
   {
     usage: 'ready',
