@@ -76,8 +76,7 @@ export async function formatNewDirs(
   if (inUse !== undefined) {
     throw new OperatorError(
       `${inUse} is not formatted, but not empty either: it contains ` +
-        `${findData(platform.disk, inUse)}. Move all files out of it, or use an empty directory. ` +
-        'To format it with harmless files in it, see `ottla storage format --help`.',
+        `${findData(platform.disk, inUse)}. Move all files out of it, or use an empty directory.`,
     );
   }
   const empty = dirsIn('empty');

@@ -179,7 +179,7 @@ describe('a single node', () => {
     wipe(disk, '/data');
     write(disk, '/data/thesis.txt');
     expect(await refusal()).toMatch(
-      /^\/data is not formatted, but not empty either: it contains thesis.txt\. .*storage format/,
+      /^\/data is not formatted, but not empty either: it contains thesis.txt\. Move all files/,
     );
   });
 
