@@ -222,7 +222,11 @@ function* worlds(values: {
 }): Generator<WorldOptions> {
   // CI has its own simulations for share groups, streams groups and lost nodes.
   const probability = values.ci || values.plain ? 0 : 0.25;
-  const world = (seed: number, nodes = Number(values.nodes ?? 1), losesNode = values.losesNode) =>
+  const world = (
+    seed: number,
+    nodes = numberOf('nodes', values.nodes ?? '1'),
+    losesNode = values.losesNode,
+  ) =>
     worldOf(seed, {
       nodes,
       focus: values.focus,

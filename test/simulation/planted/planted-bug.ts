@@ -10,7 +10,7 @@ export interface PlantedBug {
   readonly nodes: number;
   /** The search must find the bug within this number of seeds. */
   readonly maxSeeds: number;
-  /** Where the search starts, by default at 1. It saves time to name a seed that finds the bug. */
+  /** Where `--ci --all` starts, by default at 1. It saves time to name a seed that finds the bug. */
   readonly firstSeed?: number;
   /** Each simulation has a group with the consumer protocol. Otherwise none has, to save time. */
   readonly needsConsumerGroup?: true;
