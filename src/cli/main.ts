@@ -48,9 +48,8 @@ async function dispatch(args: readonly string[], importYargs: ImportYargs): Prom
     return options === undefined ? runYargs(args) : runStart(options);
   }
   if (command === 'exec') {
-    const { findHelpOrVersion, runExec }: typeof Exec = require('./commands/exec');
-    const infoFlag = findHelpOrVersion(commandArgs);
-    return infoFlag === undefined ? runExec(commandArgs) : runYargs(['exec', infoFlag]);
+    const { asksForHelpOrVersion, runExec }: typeof Exec = require('./commands/exec');
+    return asksForHelpOrVersion(commandArgs) ? runYargs(args) : runExec(commandArgs);
   }
   if (command === 'container') {
     if (commandArgs[0] === '-v' || commandArgs[0] === '--version') return runYargs(['-v']);

@@ -43,21 +43,33 @@ test.each([
   expect(stderr).toContain(`\n  ${listed} `);
 });
 
-test.each(
-  sampleVariants(
-    [[[]], [['start', '--memory']], [['exec', '--topics', 'a']], [['topics', 'create']]],
-    1,
-  ),
-)('-h prints the help and -v the version of %j', async (args) => {
-  const [help, version] = await Promise.all(['-h', '-v'].map((flag) => place.run(...args, flag)));
-  expect(help).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('-h, --help') });
-  expect(help?.stdout).toContain(`ottla ${args[0] ?? '<command>'}`);
-  expect(version).toMatchObject({
-    exitCode: 0,
-    stdout: expect.stringMatching(/^\d+\.\d+\.\S+\n$/),
-  });
-});
+test.each(sampleVariants(['start --memory', 'exec --topics a', 'topics create a'], 1))(
+  'after other arguments, -h prints the help, but -v is refused: ottla %s',
+  async (line) => {
+    const args = line.split(' ');
+    const [help, version] = await Promise.all(['-h', '-v'].map((flag) => place.run(...args, flag)));
+    expect(help).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('-h, --help') });
+    expect(help?.stdout).toContain(`ottla ${args[0]}`);
+    expect(version).toMatchObject({ exitCode: 2, stdout: '' });
+  },
+);
 
-test('exec leaves -v after the command to that command', async () => {
-  expect((await place.run('exec', process.execPath, '-v')).stdout).toBe(`${process.version}\n`);
+test('each command in the help has its own help, and prints the version', async () => {
+  const { stdout: version } = await place.run('--version');
+  const checkSubcommands = async (parent: string, help: string): Promise<void> => {
+    const entries = help.matchAll(new RegExp(`^  (${parent} [\\w-]+)`, 'gm'));
+    for (const [, name = ''] of sampleVariants([...entries], 3)) {
+      const args = name.split(' ').slice(1);
+      const [own, printed] = await Promise.all([
+        place.run(...args, '--help'),
+        place.run(...args, '-v'),
+      ]);
+      expect(own).toMatchObject({ exitCode: 0, stdout: expect.stringContaining(name) });
+      expect({ name, ...printed }).toEqual({ name, exitCode: 0, stdout: version, stderr: '' });
+      await checkSubcommands(name, own.stdout);
+    }
+  };
+  const { stdout: help } = await place.run('--help');
+  expect(help).toContain('\n  ottla start ');
+  await checkSubcommands('ottla', help);
 });

@@ -63,10 +63,10 @@ const DEFAULT_COMMAND = '$0';
 /** Finds `topics` in the usage `delete <topics..>`. */
 const VARIADIC_ARGUMENT = /(\w+)\.\./;
 
-/** The usages of the top-level admin commands. Each starts with the command's name. */
-export const ADMIN_USAGES = [
-  ...FAMILIES.map(({ name }) => name),
-  ...SINGLE_COMMANDS.map(({ usage }) => usage),
+/** The top-level admin commands. Each usage starts with the command's name. */
+export const ADMIN_COMMANDS = [
+  ...FAMILIES.map(({ name, commands }) => ({ usage: name, subcommands: Object.keys(commands) })),
+  ...SINGLE_COMMANDS.map(({ usage }) => ({ usage, subcommands: [] })),
 ];
 
 /** Registers all admin commands. `commandLine` has the arguments after `ottla`. */
@@ -116,7 +116,8 @@ function addCommand(
     (builder) => {
       // Without a type, the topic 007 would become the number 7.
       for (const name of positionals) builder.positional(name, { type: 'string' });
-      return builder.options(options);
+      // This must run before the validation, after which the remaining words are refused.
+      return builder.options(options).middleware((args) => takeTrailingArgs(command, args), true);
     },
     (args: ParsedArgs) => runInTerminal(command, args),
   );
@@ -124,7 +125,6 @@ function addCommand(
 
 async function runInTerminal(command: AdminCommand, args: ParsedArgs): Promise<void> {
   rejectRepeatedOptions(command, args);
-  appendTrailingArgs(command, args);
   // Without a listener, this event would crash the process. `write` rejects with the same error.
   process.stdout.on('error', () => undefined);
   try {
@@ -150,12 +150,12 @@ function rejectRepeatedOptions({ options }: AdminCommand, args: ParsedArgs): voi
 }
 
 /** Arguments after `--` can start with a dash. They belong to the argument that takes a list. */
-function appendTrailingArgs({ usage }: AdminCommand, args: ParsedArgs): void {
+function takeTrailingArgs({ usage }: AdminCommand, args: ParsedArgs): void {
   const trailingArgs = args['--'];
-  if (!Array.isArray(trailingArgs) || trailingArgs.length === 0) return;
   const name = VARIADIC_ARGUMENT.exec(usage)?.[1];
-  if (name === undefined) throw new ExitError(USAGE, `ottla: unknown argument: ${trailingArgs[0]}`);
+  if (name === undefined || !Array.isArray(trailingArgs)) return;
   args[name] = [args[name] ?? [], trailingArgs].flat();
+  args['--'] = [];
 }
 
 function registerStopHandler(stop: () => void): void {

@@ -231,51 +231,75 @@ function checkLogLevel({ logLevel, logFile }: BrokerOptions): void {
   }
 }
 
-/** Finds `--help` or `--version`. Options after the user's command belong to that command. */
-export function findHelpOrVersion(args: readonly string[]): string | undefined {
-  for (const token of tokenize(args)) {
-    if (token.kind === 'option-terminator') break;
-    if (token.kind === 'positional' && !SETTINGS_FILE.test(token.value)) break;
-    if (token.kind === 'option' && HELP_AND_VERSION_FLAGS.includes(token.rawName)) {
-      return token.rawName;
-    }
-  }
-  return undefined;
+/** Whether the line has `--help` or `--version`, and no command that would then not run. */
+export function asksForHelpOrVersion(args: readonly string[]): boolean {
+  const { options, program } = tokenize(args);
+  const hasFlag = options.some(({ rawName }) => HELP_AND_VERSION_FLAGS.includes(rawName));
+  return hasFlag && program === undefined;
 }
 
-/** Accepts unknown options, because they may belong to the user's command. */
+/**
+ * Finds the user's program, and the options before it. The program is the argument after `--`, or
+ * else the first one that is not an option or file. `--` is optional, because npm removes it.
+ */
 function tokenize(args: readonly string[]) {
-  return parseArgs({ args: [...args], options: BROKER_FLAGS, strict: false, tokens: true }).tokens;
-}
-
-/** The command starts after `--`, or else at the first argument that is not an option or file. */
-function parseCommandLine(args: readonly string[]): { flags: FlagValues; command: Command } {
-  const tokens = tokenize(args);
+  // Unknown options are accepted here, because they may belong to the user's command.
+  const config = { args: [...args], options: BROKER_FLAGS, strict: false, tokens: true } as const;
+  const { tokens } = parseArgs(config);
   const optionsEnd = tokens.find(({ kind }) => kind === 'option-terminator')?.index ?? args.length;
   const [firstWord, secondWord] = tokens.filter((token) => token.kind === 'positional');
   const hasFile =
     firstWord !== undefined && firstWord.index < optionsEnd && SETTINGS_FILE.test(firstWord.value);
   const program = hasFile ? secondWord : firstWord;
-  if (program === undefined || program.value === '') {
-    throw new ExitError(USAGE, `ottla: the command is missing. ${EXAMPLE}`);
-  }
+  const commandStart = program?.index ?? args.length;
+  const options = tokens
+    .filter((token) => token.kind === 'option')
+    .filter(({ index }) => index < commandStart);
+  return { options, program, hasSeparator: optionsEnd < commandStart };
+}
 
-  for (const token of tokens) {
-    if (token.kind === 'option' && token.index < program.index && !(token.name in BROKER_FLAGS)) {
-      throw new ExitError(
-        USAGE,
-        `ottla: exec has no option ${token.rawName}: see --help. ${EXAMPLE}`,
-      );
+/** Throws ExitError if the line is invalid, or if a slip could run another program than meant. */
+function parseCommandLine(args: readonly string[]): { flags: FlagValues; command: Command } {
+  const { options, program, hasSeparator } = tokenize(args);
+  if (program === undefined || program.value === '') throw usageError('the command is missing.');
+  const command = { program: program.value, args: args.slice(program.index + 1) };
+
+  for (const { name, rawName } of options) {
+    if (HELP_AND_VERSION_FLAGS.includes(rawName)) {
+      throw usageError(`with ${rawName}, exec would not run the command. Remove ${rawName}.`);
     }
+    if (!(name in BROKER_FLAGS)) throw usageError(`exec has no option ${rawName}: see --help.`);
   }
   // Users of Docker write `--env NAME=value`, but here `--env` takes no value.
-  if (program.index < optionsEnd && /^\w+=/.test(program.value)) {
-    throw new ExitError(USAGE, `ottla: to set a variable, write --export ${program.value}.`);
+  if (!hasSeparator && /^\w+=/.test(command.program)) {
+    throw new ExitError(USAGE, `ottla: to set a variable, write --export ${command.program}.`);
   }
-  return {
-    flags: parseBrokerArgs(args.slice(0, program.index), BROKER_FLAGS, EXAMPLE),
-    command: { program: program.value, args: args.slice(program.index + 1) },
-  };
+  const flags = parseBrokerArgs(args.slice(0, program.index), BROKER_FLAGS, EXAMPLE);
+  if (!hasSeparator && options.length > 0) rejectValueAsProgram(args[program.index - 1], command);
+  return { flags, command };
+}
+
+/**
+ * Without `--` before it, the program may be meant as the value of an option. `true` and `users`
+ * are programs too, and would succeed in place of the tests.
+ */
+function rejectValueAsProgram(previousArg = '', { program, args }: Command): void {
+  const isAfterFlag = previousArg.startsWith('--') && !previousArg.includes('=');
+  if (isAfterFlag && (program === 'true' || program === 'false')) {
+    throw usageError(`${previousArg} takes no value. Write it alone, or leave it out.`);
+  }
+  // In `--strict npm test -- --ci`, the `--` belongs to npm, because no program can follow it.
+  if (args.some((arg, index) => args[index - 1] === '--' && !arg.startsWith('-'))) {
+    throw usageError(
+      `'${program}' is before \`--\`, but is not an option. Separate the items of a list with ` +
+        'commas, and put --file before a file. If it is the command, put `--` before it, and ' +
+        'twice if npm, Yarn or PowerShell removes the first.',
+    );
+  }
+}
+
+function usageError(problem: string): ExitError {
+  return new ExitError(USAGE, `ottla: ${problem} ${EXAMPLE}`);
 }
 
 /**

@@ -28,6 +28,8 @@ interface Command {
   /** The name, followed by the positional arguments. */
   readonly usage: string;
   readonly description: string;
+  /** The names of the subcommands that `configure` declares. */
+  readonly subcommands?: readonly string[];
   /** Declares the options or subcommands. `args` is the whole command line. */
   readonly configure: (yargs: Argv, args: readonly string[]) => Argv;
   /**
@@ -41,6 +43,7 @@ interface Command {
 type InspectableParser = Argv & { getOptions(): { key: Record<string, unknown> } };
 
 const MAX_HELP_COLUMNS = 100;
+const OPTION_BEFORE_EXEC = 'ottla: put the options after `exec`.';
 
 const COMMANDS: readonly Command[] = [
   {
@@ -52,10 +55,12 @@ const COMMANDS: readonly Command[] = [
   {
     usage: 'exec',
     description: 'run a command, such as tests, with a broker',
-    configure: (yargs) =>
-      yargs.usage('$0 exec [file] [options] -- <command> [arguments]').options(BROKER_FLAGS),
+    configure: (yargs, args) => {
+      rejectOptionBeforeExec(args);
+      return yargs.usage('$0 exec [file] [options] -- <command> [arguments]').options(BROKER_FLAGS);
+    },
     // `main.ts` runs it only as the first argument. Doing nothing would pass for a green test run.
-    run: () => Promise.reject(new ExitError(USAGE, 'ottla: put the options after `exec`.')),
+    run: () => Promise.reject(new ExitError(USAGE, OPTION_BEFORE_EXEC)),
   },
   {
     usage: 'ready',
@@ -72,11 +77,13 @@ const COMMANDS: readonly Command[] = [
   {
     usage: 'log',
     description: 'show and check the files in log directories',
+    subcommands: ['dump', 'verify'],
     configure: addLogCommands,
   },
   {
     usage: 'storage',
     description: 'format and inspect log directories',
+    subcommands: ['format', 'info', 'random-uuid'],
     configure: addStorageCommands,
   },
 ];
@@ -104,6 +111,7 @@ export async function runWithYargs(
     .wrap(Math.min(MAX_HELP_COLUMNS, process.stdout.columns || MAX_HELP_COLUMNS))
     .demandCommand(1, 'ottla: the command is missing, for example `ottla start`.')
     .strict()
+    .middleware((argv) => rejectTrailingArgs(argv['--']))
     .parserConfiguration({
       // Otherwise yargs would read `--no-initial-controllers` as `--initial-controllers=false`.
       'boolean-negation': false,
@@ -115,8 +123,55 @@ export async function runWithYargs(
     .alias({ help: 'h', version: 'v' })
     .detectLocale(false);
   configureErrors(parser, args);
-  if (args.length === 0) parser.showHelp(printLine);
-  else await parser.parseAsync();
+  if (args.length === 0) {
+    parser.showHelp(printLine);
+    return;
+  }
+
+  // With a callback, yargs returns the help or the version, instead of printing it and exiting
+  // with 0. That would pass for a green test run, if the line was meant to run a command.
+  let output = '';
+  await parser.parseAsync(args, {}, (_error, _argv, text) => {
+    output = text;
+  });
+  if (output === '') return;
+  rejectOptionBeforeExec(args);
+  if (args.includes('--')) rejectTrailingArgs(args.slice(args.indexOf('--') + 1));
+  if (output === version) checkVersionRequest(args);
+  printLine(output);
+}
+
+/** Throws ExitError for a line like `ottla --nodes 3 exec go test -v`. */
+function rejectOptionBeforeExec(args: readonly string[]): void {
+  if (!args[0]?.startsWith('-') || !args.includes('exec')) return;
+  const hasCommand = args.slice(args.indexOf('exec') + 1).some((arg) => !arg.startsWith('-'));
+  if (hasCommand) throw new ExitError(USAGE, OPTION_BEFORE_EXEC);
+}
+
+/** Throws ExitError if there are words after `--` that nothing uses. yargs would ignore them. */
+function rejectTrailingArgs(words: unknown): void {
+  if (!Array.isArray(words) || words.length === 0) return;
+  const advice = 'To run a command, start the line with exec: ottla exec -- npm test';
+  throw new ExitError(USAGE, `ottla: '${words[0]}' after \`--\` would be ignored. ${advice}`);
+}
+
+/** Users also write `-v` for "verbose". Throws ExitError if the line asks for anything else. */
+function checkVersionRequest(args: readonly string[]): void {
+  const rest = args.filter((arg) => arg !== '-v' && arg !== '--version').join(' ');
+  if (rest === '' || listCommandNames().includes(rest)) return;
+  const advice = 'Remove it, or write only `ottla --version`.';
+  throw new ExitError(
+    USAGE,
+    `ottla: -v is --version, and would ignore the other arguments. ${advice}`,
+  );
+}
+
+/** Lists the names of all commands, such as `start`, `topics` and `topics create`. */
+function listCommandNames(): string[] {
+  return [...COMMANDS, ...loadAdmin().ADMIN_COMMANDS].flatMap(({ usage, subcommands = [] }) => {
+    const [name = ''] = usage.split(' ');
+    return [name, ...subcommands.map((subcommand) => `${name} ${subcommand}`)];
+  });
 }
 
 function configureErrors(parser: Argv, args: readonly string[]): void {
@@ -162,10 +217,8 @@ function appendSimilarOptions(message: string, parser: Argv): string {
   return `${message}. Did you mean --${suggestions.join(' or --')}?`;
 }
 
-function formatHelpCommand(command: string | undefined): string {
-  const usages = [...COMMANDS.map(({ usage }) => usage), ...loadAdmin().ADMIN_USAGES];
-  const isKnown = usages.some((usage) => usage.split(' ')[0] === command);
-  return isKnown ? `ottla ${command} --help` : 'ottla --help';
+function formatHelpCommand(command = ''): string {
+  return listCommandNames().includes(command) ? `ottla ${command} --help` : 'ottla --help';
 }
 
 function addStartOptions(yargs: Argv, args: readonly string[]): Argv {
