@@ -272,6 +272,11 @@ export const PERMANENT_DIFFERENCES = {
     ottla: 'They [detect a crash](../decisions/crash-detection.md) and vote sooner.',
     reason: 'Clients see only that an admin request takes less time.',
   },
+  'all-brokers-fenced': {
+    kafka: 'If all brokers are fenced, as when the whole cluster stops, Metadata lists none.',
+    ottla: 'Metadata then lists the fenced brokers.',
+    reason: 'That state lasts longer in ottla, and librdkafka may not recover from an empty list.',
+  },
   'transactions-wait': {
     kafka:
       'A transactional request can get CONCURRENT_TRANSACTIONS while a record is committed, and ' +

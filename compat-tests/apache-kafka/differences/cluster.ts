@@ -193,6 +193,11 @@ export const CLUSTER_CLAIMS: readonly Claim[] = [
     ottla: false,
   },
   {
+    row: 'all-brokers-fenced',
+    claim: 'Metadata lists no brokers while all of them are fenced',
+    reason: 'Kafka is in that state only for a few milliseconds, while its last broker stops.',
+  },
+  {
     row: 'faster-elections',
     claim: 'the controllers replace a crashed leader only after their fetch timeout',
     observe: afterCrash(({ electionMs }) => electionMs >= QUORUM_TIMEOUT_MS - 1000),

@@ -135,6 +135,32 @@ describe('Metadata', () => {
     expect(response).toMatchObject({ clusterId: 'cluster', controllerId: 1, errorCode: 0 });
   });
 
+  test.each(['false', 'true'])(
+    'lists the fenced brokers only while there are no others, with ottla.strict=%s',
+    async (strict) => {
+      const node = new Node({ 'ottla.strict': strict });
+      const listIds = async () => (await metadata(node, null)).brokers.map(({ nodeId }) => nodeId);
+      node.controller.heartbeat(1, { wantFence: true });
+      expect(await listIds()).toEqual([2]);
+      node.controller.heartbeat(2, { wantFence: true });
+      expect(await listIds()).toEqual([1, 2]);
+      node.controller.heartbeat(1);
+      expect(await listIds()).toEqual([1]);
+    },
+  );
+
+  test('if all brokers are fenced, none is a controller, a leader or in DescribeCluster', async () => {
+    const node = new Node();
+    node.controller.createTopic('t', [1, 2]);
+    for (const id of [1, 2]) node.controller.heartbeat(id, { wantFence: true });
+    expect(await metadata(node, null)).toMatchObject({
+      controllerId: -1,
+      topics: [{ partitions: [{ leaderId: -1, offlineReplicas: [1, 2] }] }],
+    });
+    const request = { includeClusterAuthorizedOperations: false };
+    expect((await node.ask(DescribeCluster, request)).brokers).toEqual([]);
+  });
+
   test('null means all topics, and an empty list means none, except in version 0', async () => {
     const node = new Node();
     node.controller.createTopic('t', [1]);

@@ -149,8 +149,12 @@ function respond(
   topics: readonly TopicResponse[],
 ): Response {
   const image = services.image();
-  const brokers = [...image.brokers.values()].flatMap((broker) => {
-    const endpoint = broker.isFenced ? undefined : session.endpointOf(broker);
+  const registered = [...image.brokers.values()];
+  const unfenced = registered.filter(({ isFenced }) => !isFenced);
+  // All brokers are fenced while the whole cluster stops. After an empty list, librdkafka forgets
+  // them, and may never reconnect (confluentinc/librdkafka#5301).
+  const brokers = (unfenced.length > 0 ? unfenced : registered).flatMap((broker) => {
+    const endpoint = session.endpointOf(broker);
     if (endpoint === undefined) return [];
     return [{ nodeId: broker.id, host: endpoint.host, port: endpoint.port, rack: broker.rack }];
   });
