@@ -195,6 +195,9 @@ export class MalformedFrameError extends Error {
   override readonly name = 'MalformedFrameError';
 }
 
+/** Kafka's message for UNKNOWN_TOPIC_OR_PARTITION. Programs recognize a missing topic by it. */
+export const UNKNOWN_TOPIC_MESSAGE = 'This server does not host this topic-partition.';
+
 const NAMES: ReadonlyMap<number, ErrorName> = new Map(
   Object.entries(Errors).map(([name, code]) => [code, name as ErrorName]),
 );

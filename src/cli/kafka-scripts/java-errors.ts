@@ -4,7 +4,7 @@
  */
 import { errorMessage } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
-import { ApiError, Errors, errorName } from '../../protocol/errors';
+import { ApiError, Errors, errorName, UNKNOWN_TOPIC_MESSAGE } from '../../protocol/errors';
 import { isRetriableError, ResponseError } from '../../tools/admin/cluster-client';
 
 /** A tool cannot do its work. Some tools also print the message on standard output. */
@@ -14,9 +14,6 @@ export class ToolError extends Error {
 
 /** The Java package of Kafka's exceptions. */
 export const ERRORS_PACKAGE = 'org.apache.kafka.common.errors';
-
-/** Shell scripts recognize a missing topic by this sentence. */
-export const UNKNOWN_TOPIC_MESSAGE = 'This server does not host this topic-partition.';
 
 /** The messages for responses that have only an error code. */
 const DEFAULT_MESSAGES: Readonly<Partial<Record<number, string>>> = {

@@ -5,6 +5,7 @@
  */
 import { groupBy } from '../../../base/group-by';
 import { isoDurationMs } from '../../../base/iso-duration';
+import { UNKNOWN_TOPIC_MESSAGE } from '../../../protocol/errors';
 import {
   type ClusterClient,
   NotFoundError,
@@ -23,7 +24,7 @@ import {
 } from '../../../tools/admin/partitions';
 import { parseTopicSelections, type TopicSelection } from '../../shared/values';
 import { type Arguments, UsageError } from '../arguments';
-import { ToolError, UNKNOWN_TOPIC_MESSAGE } from '../java-errors';
+import { ToolError } from '../java-errors';
 import { hashPartition, sortLikeHashMap } from '../java-order';
 import type { Print } from '../tool';
 import { formatError } from './format';
