@@ -248,7 +248,12 @@ export class EmbeddedCluster implements TestCluster {
   }
 
   get activeController(): EmbeddedNode | undefined {
-    return this.nodes.find(({ broker }) => broker?.quorum.controller?.isActive === true);
+    // A controller that is paused or cut off does not know that a newer epoch has begun.
+    const getEpoch = ({ broker }: EmbeddedNode) => broker?.quorum.raftClient.leader.epoch ?? 0;
+    const newestEpoch = Math.max(...this.nodes.map(getEpoch));
+    return this.nodes.find(
+      (node) => node.broker?.quorum.controller?.isActive && getEpoch(node) === newestEpoch,
+    );
   }
 
   /** Creates the topics through any running node. */

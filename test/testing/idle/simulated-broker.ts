@@ -95,10 +95,10 @@ function runWorld(): TestWorld {
 }
 
 function createCluster(world: TestWorld, options: StartClusterOptions): EmbeddedCluster {
-  const { nodes = 1 } = options;
+  const { nodes = 1, controllers = 1 } = options;
   const platform = world.machine('broker');
   const layout = newLocalCluster(platform.random, {
-    controllers: 1,
+    controllers,
     firstId: 1,
     ports: Array.from({ length: 2 * nodes }, (_, index) => FIRST_PORT + index),
     dataDir: () => '/data',
