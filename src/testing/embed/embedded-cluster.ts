@@ -240,9 +240,29 @@ export class EmbeddedCluster implements TestCluster {
     return node;
   }
 
-  /** A node that is neither stopped nor paused. Throws if there is none. */
+  /**
+   * The running nodes that reach the active controller. If that has lost its majority, they are
+   * those that reach most of its possible successors. Without any successor, all running nodes tie.
+   */
+  get #connectedNodes(): EmbeddedNode[] {
+    const countReachable = ({ nodeId }: EmbeddedNode, peers: EmbeddedNode[]): number => {
+      const { isCutOffFrom } = this.#networkPartitions.getReachability(nodeId);
+      return peers.filter((peer) => !isCutOffFrom(peer.nodeId)).length;
+    };
+    const runningNodes = this.nodes.filter(({ state }) => state === 'running');
+    const voters = runningNodes.filter(({ isController }) => isController);
+    const controllerCount = this.nodes.filter(({ isController }) => isController).length;
+    const electable = voters.filter((voter) => countReachable(voter, voters) > controllerCount / 2);
+
+    const leader = electable.find((voter) => voter === this.activeController);
+    const targets = leader === undefined ? electable : [leader];
+    const bestCount = Math.max(...runningNodes.map((node) => countReachable(node, targets)));
+    return runningNodes.filter((node) => countReachable(node, targets) === bestCount);
+  }
+
+  /** A running node, if possible one that reaches the controller. Throws if none is running. */
   get runningNode(): EmbeddedNode {
-    const node = this.nodes.find(({ state }) => state === 'running');
+    const [node] = this.#connectedNodes;
     if (node === undefined) throw new OperatorError('No node of the cluster is running.');
     return node;
   }
@@ -256,7 +276,7 @@ export class EmbeddedCluster implements TestCluster {
     );
   }
 
-  /** Creates the topics through any running node. */
+  /** Creates the topics through a node that reaches the controller, if there is one. */
   async createTopics(topics: TopicList): Promise<void> {
     await this.runningNode.createTopics(topics, this.leftoverTopics);
   }

@@ -1,7 +1,11 @@
 /** The helpers of a cluster whose nodes are paused or cut off. All time here is simulated. */
 import type { StartClusterOptions } from '../../../src';
+import type { EmbeddedCluster } from '../../../src/testing/embed/embedded-cluster';
 import type { EmbeddedNode } from '../../../src/testing/embed/embedded-node';
 import { start } from '../idle/simulated-broker';
+
+/** After this time, the others have elected a controller and fenced the nodes that are gone. */
+const FAILOVER_MS = 14_000;
 
 const believesItIsActive = ({ broker }: EmbeddedNode) => broker?.quorum.controller?.isActive;
 
@@ -61,5 +65,75 @@ describe('activeController', () => {
     const { cluster } = await start();
     cluster.node(1).pause();
     expect(cluster.activeController?.nodeId).toBe(1);
+  });
+});
+
+interface Fault {
+  readonly name: string;
+  readonly size?: StartClusterOptions;
+  /** The active controller before the fault. */
+  readonly leader: number;
+  readonly cause: (cluster: EmbeddedCluster) => void;
+}
+
+const FAULTS: readonly Fault[] = [
+  { name: 'the controller is cut off', leader: 1, cause: (cluster) => cluster.node(1).partition() },
+  { name: 'another node is cut off', leader: 2, cause: (cluster) => cluster.node(1).partition() },
+  {
+    name: 'a node loses only the controller',
+    leader: 2,
+    cause: (cluster) => cluster.node(1).partition(2),
+  },
+  {
+    name: 'two of five controllers reach only each other',
+    size: { nodes: 5, controllers: 5 },
+    leader: 1,
+    cause: (cluster) => {
+      for (const nodeId of [1, 2]) cluster.node(nodeId).partition(3, 4, 5);
+    },
+  },
+  {
+    name: 'most nodes are on the side with the fewest controllers',
+    // A partition could have all its replicas on that side.
+    size: { nodes: 5, controllers: 3, topics: [] },
+    leader: 1,
+    cause: (cluster) => {
+      for (const nodeId of [2, 3]) cluster.node(nodeId).partition(1, 4, 5);
+    },
+  },
+  {
+    name: 'a node reaches a majority, but not the controller',
+    size: { nodes: 5, controllers: 5 },
+    leader: 2,
+    cause: (cluster) => {
+      cluster.node(1).partition(2);
+      cluster.node(3).partition(4, 5);
+    },
+  },
+  {
+    name: 'the controller reaches only a paused node',
+    size: { nodes: 5, controllers: 5 },
+    leader: 1,
+    cause: (cluster) => {
+      cluster.node(1).partition(3, 4, 5);
+      cluster.node(2).pause();
+    },
+  },
+];
+
+describe.each([0, FAILOVER_MS])('%i ms after a fault', (delayMs) => {
+  async function startWithFault({ size, leader, cause }: Fault) {
+    const broker = await startNodes(size);
+    await broker.elect(leader);
+    cause(broker.cluster);
+    await broker.clock.sleep(delayMs);
+    return broker;
+  }
+
+  test.each(FAULTS)('createTopics() works if $name', async (fault) => {
+    const { cluster } = await startWithFault(fault);
+    await cluster.createTopics(['orders']);
+    const image = cluster.activeController?.broker?.quorum.metadata.image;
+    expect(image?.topicByName('orders')).toBeDefined();
   });
 });
