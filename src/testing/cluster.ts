@@ -46,6 +46,8 @@ export interface TestCluster {
   readonly nodes: readonly NodeHandle[];
   /** The brokers that are neither stopped nor paused. */
   readonly runningBrokers: readonly TestableNode[];
+  /** The running brokers, without those that `partition` has cut off from the controller. */
+  readonly connectedBrokers: readonly TestableNode[];
   /** The Raft state of each running node, including those that are only controllers. */
   readonly runningQuorums: readonly TestableNode['quorum'][];
   /** Whether `stop` has been called. */

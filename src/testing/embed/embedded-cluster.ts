@@ -300,6 +300,11 @@ export class EmbeddedCluster implements TestCluster {
     return this.#runningInstances.filter(({ services }) => services.settings.hasRole('broker'));
   }
 
+  get connectedBrokers(): KafkaNode[] {
+    const instances = this.#connectedNodes.map(({ broker }) => broker);
+    return this.runningBrokers.filter((broker) => instances.includes(broker));
+  }
+
   get runningQuorums(): KafkaNode['quorum'][] {
     return this.#runningInstances.map(({ quorum }) => quorum);
   }

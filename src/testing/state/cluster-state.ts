@@ -61,7 +61,8 @@ export class ClusterState implements StateHelpers {
     private readonly cluster: TestCluster,
     private readonly idle: Pick<IdleWaits, 'beforeReset' | 'beforeSnapshot'>,
   ) {
-    this.#nodes = new RunningNodes(() => cluster.runningBrokers, cluster.platform.clock);
+    // A broker that is cut off never catches up with the metadata, so it counts as paused.
+    this.#nodes = new RunningNodes(() => cluster.connectedBrokers, cluster.platform.clock);
     this.#parts = createParts(this.#nodes, cluster);
     this.#snapshots = new SnapshotStore(cluster.memory);
   }

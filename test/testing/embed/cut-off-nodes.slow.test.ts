@@ -136,4 +136,38 @@ describe.each([0, FAILOVER_MS])('%i ms after a fault', (delayMs) => {
     const image = cluster.activeController?.broker?.quorum.metadata.image;
     expect(image?.topicByName('orders')).toBeDefined();
   });
+
+  test.each(FAULTS)('advanceTime() works if $name', async (fault) => {
+    const { cluster, advanceTime } = await startWithFault(fault);
+    await advanceTime('1h');
+    expect(cluster.time.aheadMs).toBe(3_600_000);
+  });
+});
+
+describe('advanceTime() after partition()', () => {
+  test('deletes expired records, which do not return after heal()', async () => {
+    const { cluster, clock, write, advanceTime } = await startNodes();
+    for (const partition of [0, 1, 2]) await write('t', partition);
+    const listStartOffsets = (nodeId: number) =>
+      [0, 1, 2].map(
+        (index) => cluster.node(nodeId).broker?.replicas.get('t', index)?.log?.startOffset,
+      );
+    cluster.node(1).partition(2, 3);
+    await clock.sleep(FAILOVER_MS);
+    await advanceTime('8d');
+    expect(listStartOffsets(2)).toEqual([1, 1, 1]);
+
+    cluster.heal();
+    await clock.sleep(FAILOVER_MS);
+    expect(listStartOffsets(1)).toEqual([1, 1, 1]);
+  });
+
+  test('names the network partition if no other node can take over', async () => {
+    const topics = [{ topic: 't', partitions: 3, replicationFactor: 1 }];
+    const { cluster, advanceTime } = await startNodes({ topics });
+    cluster.node(1).partition();
+    await expect(advanceTime('1h')).rejects.toThrow(
+      /a network partition has cut off node 1, the leader of t-\d/,
+    );
+  });
 });

@@ -94,7 +94,7 @@ function setUp(overrides: Partial<TestCluster> = {}) {
   const cluster = {
     platform,
     memory,
-    runningBrokers: nodes,
+    connectedBrokers: nodes,
     initialMetadata: { image },
     clients: {},
     repair: () => work('repair'),

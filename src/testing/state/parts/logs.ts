@@ -5,6 +5,7 @@
 import { isInternalTopic, isSystemTopic, type Offset } from '../../../base/ids';
 import { nextTurn } from '../../../base/next-turn';
 import { type WallMs, wallMs } from '../../../base/times';
+import type { TestableNode } from '../../../broker/testable-node';
 import * as batch from '../../../protocol/records/batch';
 import { buildBatch } from '../../../protocol/records/builder';
 import { buildTransactionMarker } from '../../../protocol/records/control';
@@ -62,8 +63,12 @@ export class LogsPart implements StatePart<SavedLogs> {
     const { brokers, image } = this.nodes;
     for (const { name: topic, partitions } of image.topics()) {
       for (let partition = 0; partition < partitions.length; partition++) {
-        const hasLeader = brokers.some(({ replicas }) => replicas.get(topic, partition)?.isLeader);
-        if (!hasLeader) return `${toPartitionName({ topic, partition })} has no running leader`;
+        const isLeader = ({ replicas }: TestableNode) => replicas.get(topic, partition)?.isLeader;
+        if (brokers.some(isLeader)) continue;
+        const name = toPartitionName({ topic, partition });
+        const cutOffLeader = this.cluster.runningBrokers.find(isLeader);
+        if (cutOffLeader === undefined) return `${name} has no running leader`;
+        return `a network partition has cut off node ${cutOffLeader.nodeId}, the leader of ${name}`;
       }
     }
     return undefined;
