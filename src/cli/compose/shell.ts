@@ -87,6 +87,7 @@ const SHELL_OPTION = /^[-+]/;
 const SHELL_OPTION_WITH_VALUE = /^-\w*o$/;
 /** Matches `-c`, also among other letters. */
 const INLINE_SCRIPT_OPTION = /^-\w*c\w*$/;
+const FLAG = /(^|\s)--?\w/;
 const NON_SHELL_SHEBANG = /^#!(?!.*sh\b)/;
 const NONZERO_STATUS = /^-?[1-9]/;
 const ASSIGNMENT = /^[A-Za-z_]\w*=/;
@@ -153,7 +154,7 @@ class CallCollector {
     const [path, ...args] = words;
     if (path === undefined) return;
 
-    const fileName = posix.basename(path);
+    const fileName = removeDirectory(path);
     const functionBody = scope.functions.get(path);
     if (scope.depth > MAX_DEPTH) {
       this.#record(path, args, scope);
@@ -477,7 +478,14 @@ function readShellScript(path: string): string | undefined {
 }
 
 function toProgramName(path: string): string {
-  return posix.basename(path).replace(/\.sh$/, '');
+  return removeDirectory(path).replace(/\.sh$/, '');
+}
+
+/** For Redpanda's image, one item can hold the program and its flags, which keep their slashes. */
+function removeDirectory(path: string): string {
+  const flagsIndex = path.search(FLAG);
+  if (flagsIndex < 0) return posix.basename(path);
+  return posix.basename(path.slice(0, flagsIndex)) + path.slice(flagsIndex);
 }
 
 function isTest(call: Call | undefined): boolean {

@@ -275,6 +275,35 @@ test.each([
   expect(notes).not.toContainEqual(expect.stringContaining('ottla does not'));
 });
 
+const KAFKA_ADDRESS = '--kafka-addr internal://0.0.0.0:19092';
+
+test.each([
+  { command: [`redpanda start ${KAFKA_ADDRESS}`] },
+  { command: [`rpk redpanda start ${KAFKA_ADDRESS}`, '--smp 1'] },
+  { command: [`start ${KAFKA_ADDRESS}`] },
+  { command: [`/usr/bin/rpk redpanda start ${KAFKA_ADDRESS}`] },
+  { command: [`redpanda start\n${KAFKA_ADDRESS}\n`] },
+  { command: [`redpanda start ${KAFKA_ADDRESS} --install-dir /opt/env`] },
+  { command: ['redpanda', `start ${KAFKA_ADDRESS}`] },
+  { entrypoint: [`rpk redpanda start ${KAFKA_ADDRESS}`], command: ['--smp 1'] },
+  { entrypoint: ['/entrypoint.sh'], command: [`redpanda start ${KAFKA_ADDRESS}`] },
+  { entrypoint: '/usr/bin/rpk redpanda start', command: [KAFKA_ADDRESS] },
+])("a slash in a flag does not hide Redpanda's start in %j", async (fields) => {
+  const { clusters, notes } = await place.read(
+    withKafka({ image: 'redpandadata/redpanda', ...fields }),
+  );
+  expect(clusters[0].nodes[0].plan.listeners).toMatchObject([{ name: 'INTERNAL', port: 19_092 }]);
+  expect(notes).not.toContainEqual(expect.stringContaining('ottla does not'));
+});
+
+test.each([
+  [['topic create a --brokers PLAINTEXT://kafka:9092']],
+  [['/opt/redpanda tools/rpk', 'topic create a']],
+  [['/opt/kafka - copy/kafka-topics.sh', '--create', '--topic a']],
+])('the program is told from its directory and its flags in %j', async (command) => {
+  expect(await readWith({ command })).toMatchObject({ names: 'a', notes: [] });
+});
+
 test('a note names other changes that ottla does not make', async () => {
   const { notes } = await readScript('CREATE --topic a; kafka-acls --add --topic a');
   expect(notes).toEqual(['service init: ottla does not run its kafka-acls.']);
