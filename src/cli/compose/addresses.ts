@@ -25,6 +25,8 @@ import { toServiceError } from './validation';
 export interface PlacedNode extends ComposeNode {
   /** The listener for applications on this machine. Undefined for a controller. */
   readonly mainListener: string | undefined;
+  /** The other listeners for which Docker would need no particular port of this machine. */
+  readonly movableListeners: readonly string[];
 }
 
 /** A listener with the host and port that it has inside the container. */
@@ -167,7 +169,10 @@ async function placeNode(node: ComposeNode, placement: Placement): Promise<Place
   const unboundEndpoints = node.plan.advertised.filter(({ name }) => !named(boundEndpoints, name));
   const advertised = [...advertisedEndpoints, ...unboundEndpoints];
   const plan = { ...node.plan, listeners: boundEndpoints, advertised };
-  return { ...node, plan, notes, mainListener: main?.name };
+  const movableListeners = listeners
+    .filter((listener) => listener !== main && listener.published?.port === undefined)
+    .map(({ name }) => name);
+  return { ...node, plan, notes, mainListener: main?.name, movableListeners };
 }
 
 /** Returns the listener that the author of the file most likely intended for this machine. */

@@ -22,7 +22,7 @@ import type { Endpoint } from '../../settings/listeners';
 import { merge, overridesSetting } from '../../settings/merge';
 import { Settings } from '../../settings/settings';
 import { META_PROPERTIES_FILE } from '../../storage/log-dir/meta-properties';
-import { claimFreePorts } from '../../testing/embed/free-ports';
+import { claimFreePorts, isPortAvailable } from '../../testing/embed/free-ports';
 import {
   DEFAULT_DIR,
   MEMORY_DIR,
@@ -172,9 +172,33 @@ async function planSingleNode(
     const isAdvertised = named(setup.plan.advertised, name) !== undefined;
     return joinsOtherNodes && (setup.plan.controllerNames.includes(name) || !isAdvertised);
   };
-  const plan = restrictToLoopback(setup.plan, staysOpen);
+  let plan = restrictToLoopback(setup.plan, staysOpen);
+  // A port must not change if the user has set it, or if nodes find each other by their addresses.
+  const hasFixedPorts =
+    settings.has('listeners') || hasOtherNodes(plan) || plan.bootstrapServers.length > 0;
+  if (!hasFixedPorts) plan = await avoidBusyPorts(plan, node.movableListeners, platform);
   const nodes = [{ ...node, plan, localHost, usesDefaultDir, explainError }];
   return { nodes, brokerCount: joinsOtherNodes ? Number.POSITIVE_INFINITY : 1 };
+}
+
+/** Gives each of the named listeners a free port if another program has its own. */
+async function avoidBusyPorts(
+  plan: NodePlan,
+  names: readonly string[],
+  platform: Platform,
+): Promise<NodePlan> {
+  let { listeners, advertised } = plan;
+  const ports = listeners.map(({ port }) => port);
+  for (const { name, port } of plan.listeners) {
+    if (!names.includes(name) || (await isPortAvailable(platform, port))) continue;
+    // With port 0, the listener would open first, and the banner would recommend it to the user.
+    const [freePort = ANY_FREE_PORT] = await claimFreePorts(platform, 1, ports);
+    const move = (endpoint: Endpoint): Endpoint =>
+      endpoint.name === name && endpoint.port === port ? { ...endpoint, port: freePort } : endpoint;
+    listeners = listeners.map(move);
+    advertised = advertised.map(move);
+  }
+  return { ...plan, listeners, advertised };
 }
 
 /** The file has planned these nodes already, so the options only override what they name. */

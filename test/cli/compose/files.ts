@@ -5,11 +5,20 @@ import { toSettings } from '../../../src/broker/plan/node-plan';
 import { type StartFlags, toNodeOptions } from '../../../src/cli/commands/start-options';
 import { planComposeNodes, readComposeFile } from '../../../src/cli/start/compose';
 import { nodePlatform } from '../../../src/platform/node';
+import type { Platform } from '../../../src/platform/platform';
 import { releasePorts } from '../../../src/testing/embed/free-ports';
 import type { NodeSetup } from '../../../src/testing/embed/node-setup';
 import { Sandbox } from '../command';
 
 const platform = nodePlatform({ level: 'silent', keepsProcessAlive: false });
+/** The plan of a single node depends on the busy ports, which differ from machine to machine. */
+const platformWithFreePorts: Platform = {
+  ...platform,
+  network: {
+    ...platform.network,
+    listen: async ({ host, port }) => ({ host, port, close: async () => undefined }),
+  },
+};
 
 export class ComposeFiles extends Sandbox {
   override async end(): Promise<void> {
@@ -37,7 +46,7 @@ export class ComposeFiles extends Sandbox {
     return planComposeNodes(
       compose,
       toNodeOptions({ 'log-level': 'silent', ...options }),
-      platform,
+      compose.isSingleNode ? platformWithFreePorts : platform,
     );
   }
 
