@@ -1,10 +1,11 @@
-/** A command line either does what it says, or is refused. It never exits with 0 for nothing. */
+/** The rules that refuse a slip in a command line, and the lines that must work despite them. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter } from 'node:path';
 import { run } from '../../compat-tests/support/process';
 import { startBroker } from '../../src';
 import { COMMAND, ENV, Sandbox } from './command';
 
+const { version }: { version: string } = require('../../package.json');
 const place = new Sandbox();
 let broker: Awaited<ReturnType<typeof startBroker>>;
 
@@ -47,8 +48,8 @@ const produces = (topic: string, count: number) => ({
 test.each([
   // A word between an option and `--`.
   ['exec --topics orders users -- pytest', refuses('items of a list with commas')],
-  ['exec --topics=orders users -- -- pytest', refuses("'users' is before `--`")],
-  ['exec --strict docker-compose.yml users -- pytest', refuses("'users' is before `--`")],
+  ['exec --topics=orders users -- -- pytest', refuses("whether 'users' is the command")],
+  ['exec --strict docker-compose.yml users -- pytest', refuses("whether 'users' is the command")],
   ['exec --strict kafka.conf -- pytest', refuses('--file')],
   ['exec --strict npm test -- a.js', refuses('twice')],
   ['exec --strict -- npm test -- a.js', runs('npm test -- a.js')],
@@ -82,9 +83,9 @@ test.each([
   ['--timeout 60 produce exec a -- b', produces('exec', 2)],
 
   // The help and the version.
-  ['exec -v -- pytest', refuses('Remove -v')],
-  ['exec -h localhost -- pytest', refuses('Remove -h')],
-  ['exec --help pytest', refuses('Remove --help')],
+  ['exec -v -- pytest', refuses('with -v, nothing would run')],
+  ['exec -h localhost -- pytest', refuses('with -h, nothing would run')],
+  ['exec --help pytest', refuses('with --help, nothing would run')],
   ['--nodes 3 exec go test -v', refuses('put the options after `exec`')],
   ['--nodes 3 exec go help', refuses('put the options after `exec`')],
   ['--strict exec pytest -h', refuses('put the options after `exec`')],
@@ -94,9 +95,20 @@ test.each([
   ['exec pytest -v', runs('pytest -v')],
   ['exec --strict pytest --help', runs('pytest --help')],
   ['exec docker-compose.yml --help', prints('ottla exec [file]')],
+  ['-v', prints(version)],
+  ['-h', prints('ottla <command>')],
   ['-h exec', prints('ottla exec [file]')],
   ['consume exec --help', prints('ottla consume <topic>')],
   ['start --test --help', prints('--runner')],
 ])('ottla %s does what it says, or is refused with advice', async (line, expected) => {
   expect(await runLine(line)).toMatchObject(expected);
+});
+
+test('the advice to write `--` twice works if npm removes the first', async () => {
+  const scripts = { strict: `"${process.execPath}" "${COMMAND}" exec --strict` };
+  place.write('package.json', JSON.stringify({ scripts }));
+  const runScript = (line: string) =>
+    run('npm', ['run', '--silent', 'strict', ...line.split(' ')], { env: ENV, cwd: place.dir });
+  expect(await runScript('-- bin/npm test -- a.js')).toMatchObject(refuses('twice'));
+  expect(await runScript('-- -- bin/npm test -- a.js')).toMatchObject(runs('npm test -- a.js'));
 });

@@ -233,7 +233,7 @@ function checkLogLevel({ logLevel, logFile }: BrokerOptions): void {
 
 /** Whether the line has `--help` or `--version`, and no command that would then not run. */
 export function asksForHelpOrVersion(args: readonly string[]): boolean {
-  const { options, program } = tokenize(args);
+  const { options, program } = splitCommandLine(args);
   const hasFlag = options.some(({ rawName }) => HELP_AND_VERSION_FLAGS.includes(rawName));
   return hasFlag && program === undefined;
 }
@@ -242,7 +242,7 @@ export function asksForHelpOrVersion(args: readonly string[]): boolean {
  * Finds the user's program, and the options before it. The program is the argument after `--`, or
  * else the first one that is not an option or file. `--` is optional, because npm removes it.
  */
-function tokenize(args: readonly string[]) {
+function splitCommandLine(args: readonly string[]) {
   // Unknown options are accepted here, because they may belong to the user's command.
   const config = { args: [...args], options: BROKER_FLAGS, strict: false, tokens: true } as const;
   const { tokens } = parseArgs(config);
@@ -260,13 +260,15 @@ function tokenize(args: readonly string[]) {
 
 /** Throws ExitError if the line is invalid, or if a slip could run another program than meant. */
 function parseCommandLine(args: readonly string[]): { flags: FlagValues; command: Command } {
-  const { options, program, hasSeparator } = tokenize(args);
+  const { options, program, hasSeparator } = splitCommandLine(args);
   if (program === undefined || program.value === '') throw usageError('the command is missing.');
   const command = { program: program.value, args: args.slice(program.index + 1) };
 
   for (const { name, rawName } of options) {
     if (HELP_AND_VERSION_FLAGS.includes(rawName)) {
-      throw usageError(`with ${rawName}, exec would not run the command. Remove ${rawName}.`);
+      throw usageError(
+        `with ${rawName}, nothing would run. Remove it, or put it after the command.`,
+      );
     }
     if (!(name in BROKER_FLAGS)) throw usageError(`exec has no option ${rawName}: see --help.`);
   }
@@ -291,9 +293,9 @@ function rejectValueAsProgram(previousArg = '', { program, args }: Command): voi
   // In `--strict npm test -- --ci`, the `--` belongs to npm, because no program can follow it.
   if (args.some((arg, index) => args[index - 1] === '--' && !arg.startsWith('-'))) {
     throw usageError(
-      `'${program}' is before \`--\`, but is not an option. Separate the items of a list with ` +
-        'commas, and put --file before a file. If it is the command, put `--` before it, and ' +
-        'twice if npm, Yarn or PowerShell removes the first.',
+      `cannot tell whether '${program}' is the command. If it is, put \`--\` before it. ` +
+        'If you did, and npm, Yarn or PowerShell has removed it, write it twice.\n' +
+        'Otherwise separate the items of a list with commas, or put --file before a file.',
     );
   }
 }

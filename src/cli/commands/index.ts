@@ -135,6 +135,7 @@ export async function runWithYargs(
     output = text;
   });
   if (output === '') return;
+  // In `--strict exec pytest -h`, yargs takes `exec` for a value, and does not configure it.
   rejectOptionBeforeExec(args);
   if (args.includes('--')) rejectTrailingArgs(args.slice(args.indexOf('--') + 1));
   if (output === version) checkVersionRequest(args);
