@@ -87,6 +87,7 @@ const SHELL_OPTION = /^[-+]/;
 const SHELL_OPTION_WITH_VALUE = /^-\w*o$/;
 /** Matches `-c`, also among other letters. */
 const INLINE_SCRIPT_OPTION = /^-\w*c\w*$/;
+/** Matches the start of a flag within a string, as in `redpanda start --smp 1`. */
 const FLAG = /(^|\s)--?\w/;
 const NON_SHELL_SHEBANG = /^#!(?!.*sh\b)/;
 const NONZERO_STATUS = /^-?[1-9]/;

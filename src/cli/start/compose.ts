@@ -174,8 +174,8 @@ async function planSingleNode(
   };
   let plan = restrictToLoopback(setup.plan, staysOpen);
   // A port must not change if the user has set it, or if nodes find each other by their addresses.
-  const hasFixedPorts =
-    settings.has('listeners') || hasOtherNodes(plan) || plan.bootstrapServers.length > 0;
+  const isSetByUser = settings.has('listeners') || settings.has('advertised.listeners');
+  const hasFixedPorts = isSetByUser || hasOtherNodes(plan) || plan.bootstrapServers.length > 0;
   if (!hasFixedPorts) plan = await avoidBusyPorts(plan, node.movableListeners, platform);
   const nodes = [{ ...node, plan, localHost, usesDefaultDir, explainError }];
   return { nodes, brokerCount: joinsOtherNodes ? Number.POSITIVE_INFINITY : 1 };
@@ -192,7 +192,7 @@ async function avoidBusyPorts(
   for (const { name, port } of plan.listeners) {
     if (!names.includes(name) || (await isPortAvailable(platform, port))) continue;
     // With port 0, the listener would open first, and the banner would recommend it to the user.
-    const [freePort = ANY_FREE_PORT] = await claimFreePorts(platform, 1, ports);
+    const [freePort = port] = await claimFreePorts(platform, 1, ports);
     const move = (endpoint: Endpoint): Endpoint =>
       endpoint.name === name && endpoint.port === port ? { ...endpoint, port: freePort } : endpoint;
     listeners = listeners.map(move);

@@ -106,6 +106,7 @@ describe('if all ports are busy', () => {
     const listeners = Object.entries(ports).map(([name, port]) => `${name}://localhost:${port}`);
     for (const setting of [
       `listeners=${listeners.join()}`,
+      `advertised.listeners=${listeners.join()}`,
       `controller.quorum.bootstrap.servers=localhost:${ports.CONTROLLER}`,
     ]) {
       expect(await listMovedListeners(writeFile(), { set: [setting] })).toEqual([]);
