@@ -465,7 +465,9 @@ test('each part says when it is not ready, also on the second node', async () =>
   await commit(clientOf(broker), 'a', 1);
   const [, node] = cluster.runningBrokers;
   const [, log] = listLogs(broker);
+  const [leaderLog] = new RunningNodes(() => cluster.runningBrokers, clock).usedTopicLogs;
   invariant(node !== undefined && log !== undefined, 'two nodes are running');
+  invariant(leaderLog !== undefined, 'the topic has a record');
   expect(node.services.share.coordinator).toBeDefined();
   const groups = node.brokerRole.ensureGroups();
   const transactions = node.brokerRole.ensureTransactions();
@@ -490,6 +492,7 @@ test('each part says when it is not ready, also on the second node', async () =>
     findWith(findBlocker, transactions.coordinator, 'isLoaded', false),
     findWith(findBlocker, share.coordinator, 'isLoaded', false),
     findWith(findBlocker, node.quorum.metadata, 'image', { offset: 0 }),
+    findWith(findBlocker, leaderLog, 'highWatermark', -1),
     findWith(findRestoreBlocker, log, 'reportedEndOffset', 0),
     findWith(findRestoreBlocker, share.leader, 'isIdle', false),
     findWith(findRestoreBlocker, share.persister, 'isIdle', false),
@@ -499,6 +502,7 @@ test('each part says when it is not ready, also on the second node', async () =>
     'node 2 is loading its transactions',
     'node 2 is loading the state of share groups',
     'node 2 has not caught up with the metadata',
+    'the new leader of t-0 waits for its followers',
     't-0 is being written',
     ...Array(3).fill('node 2 is storing the state of share groups'),
   ]);

@@ -71,19 +71,17 @@ export class LogsPart implements StatePart<SavedLogs> {
         return `a network partition has cut off node ${cutOffLeader.nodeId}, the leader of ${name}`;
       }
     }
-    return undefined;
-  }
 
-  findRestoreBlocker(): Blocker {
-    const { replicas } = this.nodes;
-    // A new leader's old high watermark looks like a pending write, so its offsets would continue.
-    const newLeader = replicas.find(
+    // Above a new leader's old high watermark, records look like pending writes, and do not expire.
+    const newLeader = this.nodes.replicas.find(
       ({ log, leaderState }) =>
         log && leaderState && log.highWatermark < leaderState.epochStartOffset,
     );
-    if (newLeader) return `the new leader of ${formatReplica(newLeader)} waits for its followers`;
+    return newLeader && `the new leader of ${formatReplica(newLeader)} waits for its followers`;
+  }
 
-    const replica = replicas.find(
+  findRestoreBlocker(): Blocker {
+    const replica = this.nodes.replicas.find(
       ({ log }) => log !== undefined && log.reportedEndOffset < log.endOffset,
     );
     return replica && `${formatReplica(replica)} is being written`;
