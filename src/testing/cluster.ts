@@ -46,7 +46,7 @@ export interface TestCluster {
   readonly nodes: readonly NodeHandle[];
   /** The brokers that are neither stopped nor paused. */
   readonly runningBrokers: readonly TestableNode[];
-  /** The running brokers, without those that `partition` has cut off from the controller. */
+  /** The running brokers, without those that lack metadata because `partition` cut them off. */
   readonly connectedBrokers: readonly TestableNode[];
   /** The Raft state of each running node, including those that are only controllers. */
   readonly runningQuorums: readonly TestableNode['quorum'][];

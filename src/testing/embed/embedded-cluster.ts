@@ -240,24 +240,22 @@ export class EmbeddedCluster implements TestCluster {
     return node;
   }
 
-  /**
-   * The running nodes that reach the active controller. If that has lost its majority, they are
-   * those that reach most of its possible successors. Without any successor, all running nodes tie.
-   */
+  /** The running nodes that will reach the controller after an election, or else all of them. */
   get #connectedNodes(): EmbeddedNode[] {
-    const countReachable = ({ nodeId }: EmbeddedNode, peers: EmbeddedNode[]): number => {
-      const { isCutOffFrom } = this.#networkPartitions.getReachability(nodeId);
-      return peers.filter((peer) => !isCutOffFrom(peer.nodeId)).length;
-    };
-    const runningNodes = this.nodes.filter(({ state }) => state === 'running');
-    const voters = runningNodes.filter(({ isController }) => isController);
-    const controllerCount = this.nodes.filter(({ isController }) => isController).length;
-    const electable = voters.filter((voter) => countReachable(voter, voters) > controllerCount / 2);
+    const reaches = (node: EmbeddedNode, peer: EmbeddedNode): boolean =>
+      !this.#networkPartitions.getReachability(node.nodeId).isCutOffFrom(peer.nodeId);
+    const controllers = this.nodes.filter(({ isController }) => isController);
+    const voters = controllers.filter(({ state }) => state === 'running');
+    const electable = voters.filter(
+      (voter) => voters.filter((peer) => reaches(voter, peer)).length > controllers.length / 2,
+    );
+    // The active controller stays while it has a majority. Otherwise any of these can win.
+    const active = this.activeController;
+    const leaders = active !== undefined && electable.includes(active) ? [active] : electable;
 
-    const leader = electable.find((voter) => voter === this.activeController);
-    const targets = leader === undefined ? electable : [leader];
-    const bestCount = Math.max(...runningNodes.map((node) => countReachable(node, targets)));
-    return runningNodes.filter((node) => countReachable(node, targets) === bestCount);
+    const running = this.nodes.filter(({ state }) => state === 'running');
+    const connected = running.filter((node) => leaders.every((leader) => reaches(node, leader)));
+    return connected.length > 0 ? connected : running;
   }
 
   /** A running node, if possible one that reaches the controller. Throws if none is running. */
@@ -302,7 +300,12 @@ export class EmbeddedCluster implements TestCluster {
 
   get connectedBrokers(): KafkaNode[] {
     const instances = this.#connectedNodes.map(({ broker }) => broker);
-    return this.runningBrokers.filter((broker) => instances.includes(broker));
+    const getOffset = ({ quorum }: KafkaNode) => quorum.metadata.image.offset;
+    const newestOffset = Math.max(...this.#runningInstances.map(getOffset));
+    // A broker that is cut off counts until it misses a change. Until then, it is still a leader.
+    return this.runningBrokers.filter(
+      (broker) => instances.includes(broker) || getOffset(broker) === newestOffset,
+    );
   }
 
   get runningQuorums(): KafkaNode['quorum'][] {

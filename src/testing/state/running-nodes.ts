@@ -40,7 +40,7 @@ export type TransactionCoordinator = MapValue<
 /** A coordinator with the current time of its node. Each node has its own monotonic time. */
 type WithTime<Coordinator> = Coordinator & { readonly nowMs: MonotonicMs };
 
-/** The brokers that are neither stopped nor paused. Each getter throws if there are none. */
+/** A view of the running brokers that its creator lists. Each getter throws if there are none. */
 export class RunningNodes {
   constructor(
     private readonly listRunningNodes: () => readonly TestableNode[],
@@ -139,8 +139,8 @@ export class RunningNodes {
         timer = this.clock.setTimer(POLL_INTERVAL_MS, checkNodes);
         return;
       }
-      const message = `Node ${lostNode.nodeId} was stopped or paused during the operation.`;
-      outage.reject(new OperatorError(message));
+      const event = 'was stopped or paused, or cut off by a network partition,';
+      outage.reject(new OperatorError(`Node ${lostNode.nodeId} ${event} during the operation.`));
     };
 
     let timer = this.clock.setTimer(POLL_INTERVAL_MS, checkNodes);

@@ -145,27 +145,36 @@ describe.each([0, FAILOVER_MS])('%i ms after a fault', (delayMs) => {
 });
 
 describe('advanceTime() after partition()', () => {
-  test('deletes expired records, which do not return after heal()', async () => {
-    const { cluster, clock, write, advanceTime } = await startNodes();
-    for (const partition of [0, 1, 2]) await write('t', partition);
-    const listStartOffsets = (nodeId: number) =>
-      [0, 1, 2].map(
-        (index) => cluster.node(nodeId).broker?.replicas.get('t', index)?.log?.startOffset,
-      );
-    cluster.node(1).partition(2, 3);
-    await clock.sleep(FAILOVER_MS);
-    await advanceTime('8d');
-    expect(listStartOffsets(2)).toEqual([1, 1, 1]);
+  // After 4 s, there is a new controller, but the partitions have no new leaders yet.
+  test.each([4000, FAILOVER_MS])(
+    '%i ms later, deletes expired records for good',
+    async (delayMs) => {
+      const { cluster, clock, write, advanceTime, elect } = await startNodes();
+      await elect(1);
+      for (const partition of [0, 1, 2]) await write('t', partition);
+      const listStartOffsets = (nodeId: number) =>
+        [0, 1, 2].map(
+          (index) => cluster.node(nodeId).broker?.replicas.get('t', index)?.log?.startOffset,
+        );
+      cluster.node(1).partition(2, 3);
+      await clock.sleep(delayMs);
+      await advanceTime('8d');
+      expect(listStartOffsets(2)).toEqual([1, 1, 1]);
 
-    cluster.heal();
-    await clock.sleep(FAILOVER_MS);
-    expect(listStartOffsets(1)).toEqual([1, 1, 1]);
-  });
+      cluster.heal();
+      await clock.sleep(FAILOVER_MS);
+      expect(listStartOffsets(1)).toEqual([1, 1, 1]);
+    },
+  );
 
-  test('names the network partition if no other node can take over', async () => {
+  test('works at first even if no other node can take over, and later names the partition', async () => {
     const topics = [{ topic: 't', partitions: 3, replicationFactor: 1 }];
-    const { cluster, advanceTime } = await startNodes({ topics });
+    const { cluster, clock, advanceTime, snapshot } = await startNodes({ topics });
     cluster.node(1).partition();
+    await advanceTime('1h');
+    await snapshot();
+
+    await clock.sleep(FAILOVER_MS);
     await expect(advanceTime('1h')).rejects.toThrow(
       /a network partition has cut off node 1, the leader of t-\d/,
     );
