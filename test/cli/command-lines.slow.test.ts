@@ -72,6 +72,8 @@ test.each([
   ['-- exec -- pytest', refuses('start the line with exec')],
   ['ready -- pytest', refuses("'pytest' after `--`")],
   ['start --memory --port 0 -- npm test', refuses("'npm' after `--`")],
+  ['start --memory --port 0 -- bin/pytest', refuses("'bin/pytest' after `--`")],
+  ['start -- missing.properties', refuses('cannot read the properties file')],
   ['cluster -- npm test', refuses("'npm' after `--`")],
   ['configs -- x', refuses("'x' after `--`")],
   ['topics list -- x', refuses("'x' after `--`")],

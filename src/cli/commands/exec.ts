@@ -34,6 +34,7 @@ import { ExitError, FAILED, printError, reportCrash, USAGE } from '../shared/out
 import { onStop, onStopSignal, toExitCode } from '../shared/signals';
 import type { TestBroker } from '../start/run-embedded';
 import { killProcessTree, spawnOnWindows } from '../windows-command';
+import { SETTINGS_FILE } from './start-options';
 
 /** The command that the user wants to run. */
 interface Command {
@@ -48,8 +49,6 @@ interface ExecBroker extends StartedBroker {
   readonly options: BrokerOptions;
 }
 
-/** No program has these extensions, so such an argument is a file even without `--file`. */
-const SETTINGS_FILE = /\.(ya?ml|properties)$/i;
 /** How many warnings, and how many errors, are kept for the report of a failure. */
 const MAX_LOG_LINES = 20;
 /** Forwarded to the command, in addition to the stop signals. Windows does not have them. */

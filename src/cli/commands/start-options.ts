@@ -81,6 +81,9 @@ export const START_LANGUAGE: Language = {
   formatName: (name) => `--${FLAG_NAMES[name] ?? toKebabCase(name)}`,
 };
 
+/** No program has these extensions, so such an argument is a file even without `--file`. */
+export const SETTINGS_FILE = /\.(ya?ml|properties)$/i;
+
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 
 /** Parses the arguments after `start`. Returns undefined if they are invalid or ask for help. */
@@ -93,7 +96,9 @@ export function parseStartArgs(args: readonly string[]): StartFlags | undefined 
     });
     if (positionals.length > 1) return undefined;
     const [file] = positionals;
-    return file === undefined ? values : { ...values, file };
+    if (file === undefined) return values;
+    // In `start -- ./tests.sh`, the script is meant to run, and not to be read as settings.
+    return args.at(-2) === '--' && !SETTINGS_FILE.test(file) ? undefined : { ...values, file };
   } catch {
     // The caller passes the arguments on to yargs, which prints the help or a better error.
     return undefined;
