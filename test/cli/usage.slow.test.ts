@@ -73,3 +73,7 @@ test('each command in the help has its own help, and prints the version', async 
   expect(help).toContain('\n  ottla start ');
   await checkSubcommands('ottla', help);
 });
+
+test('exec leaves -v after the command to that command', async () => {
+  expect((await place.run('exec', process.execPath, '-v')).stdout).toBe(`${process.version}\n`);
+});
