@@ -240,12 +240,15 @@ export class EmbeddedCluster implements TestCluster {
     return node;
   }
 
-  /** The running nodes that will reach the controller after an election, or else all of them. */
+  /** The running nodes that reach the active controller or its successor, or else all of them. */
   get #connectedNodes(): EmbeddedNode[] {
+    const running = this.nodes.filter(({ state }) => state === 'running');
+    if (this.#networkPartitions.isEmpty) return running;
+
     const reaches = (node: EmbeddedNode, peer: EmbeddedNode): boolean =>
       !this.#networkPartitions.getReachability(node.nodeId).isCutOffFrom(peer.nodeId);
     const controllers = this.nodes.filter(({ isController }) => isController);
-    const voters = controllers.filter(({ state }) => state === 'running');
+    const voters = running.filter(({ isController }) => isController);
     const electable = voters.filter(
       (voter) => voters.filter((peer) => reaches(voter, peer)).length > controllers.length / 2,
     );
@@ -253,7 +256,6 @@ export class EmbeddedCluster implements TestCluster {
     const active = this.activeController;
     const leaders = active !== undefined && electable.includes(active) ? [active] : electable;
 
-    const running = this.nodes.filter(({ state }) => state === 'running');
     const connected = running.filter((node) => leaders.every((leader) => reaches(node, leader)));
     return connected.length > 0 ? connected : running;
   }
@@ -302,7 +304,7 @@ export class EmbeddedCluster implements TestCluster {
     const instances = this.#connectedNodes.map(({ broker }) => broker);
     const getOffset = ({ quorum }: KafkaNode) => quorum.metadata.image.offset;
     const newestOffset = Math.max(...this.#runningInstances.map(getOffset));
-    // A broker that is cut off counts until it misses a change. Until then, it is still a leader.
+    // A broker that is cut off leads its partitions until the metadata changes without it.
     return this.runningBrokers.filter(
       (broker) => instances.includes(broker) || getOffset(broker) === newestOffset,
     );
