@@ -257,7 +257,7 @@ function splitCommandLine(args: readonly string[]) {
   return { options, program, hasSeparator: optionsEnd < commandStart };
 }
 
-/** Throws ExitError if the line is invalid, or if a slip could run another program than meant. */
+/** Throws ExitError if the line is invalid, or if it is unclear which program should run. */
 function parseCommandLine(args: readonly string[]): { flags: FlagValues; command: Command } {
   const { options, program, hasSeparator } = splitCommandLine(args);
   if (program === undefined || program.value === '') throw usageError('the command is missing.');
@@ -289,7 +289,7 @@ function rejectValueAsProgram(previousArg = '', { program, args }: Command): voi
   if (isAfterFlag && (program === 'true' || program === 'false')) {
     throw usageError(`${previousArg} takes no value. Write it alone, or leave it out.`);
   }
-  // In `--strict npm test -- --ci`, the `--` belongs to npm, because no program can follow it.
+  // In `--strict npm test -- --ci`, the `--` belongs to npm, because `--ci` is not a program.
   if (args.some((arg, index) => args[index - 1] === '--' && !arg.startsWith('-'))) {
     throw usageError(
       `cannot tell whether '${program}' is the command. If it is, put \`--\` before it. ` +

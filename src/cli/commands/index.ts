@@ -128,8 +128,8 @@ export async function runWithYargs(
     return;
   }
 
-  // With a callback, yargs returns the help or the version, instead of printing it and exiting
-  // with 0. That would pass for a green test run, if the line was meant to run a command.
+  // Without a callback, yargs would print the help or the version and exit with 0, even if the
+  // line was meant to run tests.
   let output = '';
   await parser.parseAsync(args, {}, (_error, _argv, text) => {
     output = text;

@@ -25,7 +25,7 @@ import { toServiceError } from './validation';
 export interface PlacedNode extends ComposeNode {
   /** The listener for applications on this machine. Undefined for a controller. */
   readonly mainListener: string | undefined;
-  /** The other listeners for which Docker would need no particular port of this machine. */
+  /** The other listeners that are not published under a fixed port. */
   readonly movableListeners: readonly string[];
 }
 

@@ -151,7 +151,7 @@ async function runClusterHealth({ client, print, flags }: CommandContext): Promi
 }
 
 function assessHealth({ brokers, topics, controllerId }: ClusterMetadata): Health {
-  // The metadata lists only running brokers. The others are known from their replicas.
+  // Metadata omits fenced brokers, unless all are fenced. They are known from their replicas.
   const runningNodes = new Set(brokers.map(({ nodeId }) => nodeId));
   const knownNodes = new Set(runningNodes);
   const leaderlessPartitions: PartitionPath[] = [];

@@ -181,7 +181,7 @@ async function planSingleNode(
   return { nodes, brokerCount: joinsOtherNodes ? Number.POSITIVE_INFINITY : 1 };
 }
 
-/** Gives each of the named listeners a free port if another program has its own. */
+/** Gives each of the named listeners a free port if its port is in use. */
 async function avoidBusyPorts(
   plan: NodePlan,
   names: readonly string[],

@@ -61,7 +61,7 @@ export class ClusterState implements StateHelpers {
     private readonly cluster: TestCluster,
     private readonly idle: Pick<IdleWaits, 'beforeReset' | 'beforeSnapshot'>,
   ) {
-    // A broker that is cut off never catches up with the metadata, so it counts as paused.
+    // A broker that is cut off cannot catch up with the metadata, so no helper waits for it.
     this.#nodes = new RunningNodes(() => cluster.connectedBrokers, cluster.platform.clock);
     this.#parts = createParts(this.#nodes, cluster);
     this.#snapshots = new SnapshotStore(cluster.memory);

@@ -40,7 +40,7 @@ export type TransactionCoordinator = MapValue<
 /** A coordinator with the current time of its node. Each node has its own monotonic time. */
 type WithTime<Coordinator> = Coordinator & { readonly nowMs: MonotonicMs };
 
-/** A view of the running brokers that its creator lists. Each getter throws if there are none. */
+/** The brokers that `listRunningNodes` returns. Each getter throws if there are none. */
 export class RunningNodes {
   constructor(
     private readonly listRunningNodes: () => readonly TestableNode[],
